@@ -19,7 +19,7 @@ inline absl::Status CheckGuestRequirements() {
         "the nodes of this test need " + path +
         "; install Python and Redis with the system's package manager");
   }
-  return sim::guest::CheckMachine();
+  return sim::guest::CheckHostCanRunGuests();
 }
 
 }  // namespace wringer

@@ -7,8 +7,8 @@ namespace wringer {
 
 // Uses the string's existing capacity if that is enough, so that a few short
 // fields need no allocation.
-Writer::Space Writer::Grow(std::string* out, const char* at,
-                           std::size_t bytes) {
+Writer::WritableRange Writer::Grow(std::string* out, const char* at,
+                                   std::size_t bytes) {
   constexpr std::size_t kAtOnce = 128;
   const std::size_t used =
       at == nullptr ? out->size() : std::size_t(at - out->data());
@@ -28,7 +28,7 @@ void Writer::AppendLong(std::string* out, Slice s) {
   out->append(s.data(), s.size());
 }
 
-Reader::Number Reader::LongVarint(Slice rest) {
+Reader::DecodedVarint Reader::DecodeLongVarint(Slice rest) {
   const auto* const bytes = reinterpret_cast<const unsigned char*>(rest.data());
   std::uint64_t v = 0;
   const std::size_t limit = std::min<std::size_t>(rest.size(), 10);
@@ -67,7 +67,7 @@ void EncodeNodes(const std::vector<NodeId>& nodes, Writer& w) {
 
 std::vector<NodeId> DecodeNodes(Reader& r) {
   std::vector<NodeId> nodes(r.Count(1));
-  for (NodeId& node : nodes) node = r.As<NodeId>();
+  for (NodeId& node : nodes) node = r.ReadId<NodeId>();
   return nodes;
 }
 

@@ -41,7 +41,7 @@ class Writer {
 
   void U8(std::uint8_t v) {
     EnsureSpace(1);
-    *at_++ = static_cast<char>(v);
+    *cursor_++ = static_cast<char>(v);
   }
   void U32(std::uint32_t v) { Fixed(v); }
   void U64(std::uint64_t v) { Fixed(v); }
@@ -49,11 +49,11 @@ class Writer {
     if (v < 0x80) [[likely]] {
       return U8(static_cast<std::uint8_t>(v));
     }
-    if (end_ - at_ < kMaxVarintBytes) [[unlikely]] {
+    if (end_ - cursor_ < kMaxVarintBytes) [[unlikely]] {
       EnsureSpace((64u - unsigned(std::countl_zero(v)) + 6) / 7);
     }
-    for (; v >= 0x80; v >>= 7) *at_++ = static_cast<char>(v | 0x80);
-    *at_++ = static_cast<char>(v);
+    for (; v >= 0x80; v >>= 7) *cursor_++ = static_cast<char>(v | 0x80);
+    *cursor_++ = static_cast<char>(v);
   }
   // Encodes 0, -1, 1, -2, ... as 0, 1, 2, 3, ... ("zig-zag"), so that small
   // negative values are short too.
@@ -67,13 +67,13 @@ class Writer {
     Raw(s);
   }
   void Raw(Slice s) {
-    if (s.size() > std::size_t(end_ - at_)) {
+    if (s.size() > std::size_t(end_ - cursor_)) {
       Flush();
       return AppendLong(out_, s);
     }
     if (s.empty()) return;  // a null data() must not reach memcpy
-    std::memcpy(at_, s.data(), s.size());
-    at_ += s.size();
+    std::memcpy(cursor_, s.data(), s.size());
+    cursor_ += s.size();
   }
   template <typename Tag, typename Rep>
   void Id(StrongInt<Tag, Rep> v) {
@@ -81,22 +81,22 @@ class Writer {
   }
 
   void Flush() {
-    if (at_ == nullptr) return;
-    out_->resize(std::size_t(at_ - out_->data()));
-    at_ = end_ = nullptr;
+    if (cursor_ == nullptr) return;
+    out_->resize(std::size_t(cursor_ - out_->data()));
+    cursor_ = end_ = nullptr;
   }
 
  private:
   static constexpr std::ptrdiff_t kMaxVarintBytes = 10;
-  struct Space {
-    char* at;
+  struct WritableRange {
+    char* cursor;
     char* end;
   };
 
   void EnsureSpace(std::size_t bytes) {
-    if (std::size_t(end_ - at_) < bytes) [[unlikely]] {
-      const Space space = Grow(out_, at_, bytes);
-      at_ = space.at;
+    if (std::size_t(end_ - cursor_) < bytes) [[unlikely]] {
+      const WritableRange space = Grow(out_, cursor_, bytes);
+      cursor_ = space.cursor;
       end_ = space.end;
     }
   }
@@ -104,17 +104,18 @@ class Writer {
   void Fixed(Int v) {
     static_assert(std::endian::native == std::endian::little);
     EnsureSpace(sizeof v);
-    std::memcpy(at_, &v, sizeof v);
-    at_ += sizeof v;
+    std::memcpy(cursor_, &v, sizeof v);
+    cursor_ += sizeof v;
   }
   // Makes room for `bytes` after `at`. That may move the string.
-  static Space Grow(std::string* out, const char* at, std::size_t bytes);
+  static WritableRange Grow(std::string* out, const char* at,
+                            std::size_t bytes);
   static void AppendLong(std::string* out, Slice s);
 
   std::string* const out_;
   // The part of `*out` that is still to be written. Null while `*out` has
   // exactly the size of what was written.
-  char* at_ = nullptr;
+  char* cursor_ = nullptr;
   char* end_ = nullptr;
 };
 
@@ -137,11 +138,11 @@ class Reader {
     if (!rest_.empty() && std::uint8_t(rest_.front()) < 0x80) [[likely]] {
       return U8();
     }
-    const Number number = LongVarint(rest_);
-    if (number.bytes == 0) [[unlikely]] {
+    const DecodedVarint number = DecodeLongVarint(rest_);
+    if (number.encoded_bytes == 0) [[unlikely]] {
       Fail();
     }
-    rest_.remove_prefix(number.bytes);
+    rest_.remove_prefix(number.encoded_bytes);
     return number.value;
   }
   std::uint32_t Varint32() {
@@ -185,7 +186,7 @@ class Reader {
     return out;
   }
   template <typename Id>
-  Id As() {
+  Id ReadId() {
     const std::uint64_t v = Varint();
     if (v > std::uint64_t{typename Id::rep(-1)}) Fail();
     return Id(static_cast<typename Id::rep>(v));
@@ -212,13 +213,13 @@ class Reader {
   }
 
  private:
-  struct Number {
+  struct DecodedVarint {
     std::uint64_t value = 0;
-    std::size_t bytes = 0;  // of its encoding; 0 if that is malformed
+    std::size_t encoded_bytes = 0;  // of its encoding; 0 if that is malformed
   };
 
   static absl::Status Malformed(Slice what);
-  static Number LongVarint(Slice rest);
+  static DecodedVarint DecodeLongVarint(Slice rest);
   template <std::size_t kBytes>
   std::uint64_t Fixed() {
     if (rest_.size() < kBytes) [[unlikely]] {

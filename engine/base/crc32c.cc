@@ -22,7 +22,7 @@ constexpr std::size_t kShortInputBytes = 256;
 
 // Reads a number at `*at`, and moves `*at` behind it.
 template <typename Int>
-Int UpdateCrc(const char** at) {
+Int LoadAndAdvance(const char** at) {
   Int number;
   std::memcpy(&number, *at, sizeof number);
   *at += sizeof number;
@@ -30,27 +30,31 @@ Int UpdateCrc(const char** at) {
 }
 
 // Uses the CRC-32C instruction of SSE 4.2, eight bytes at a time.
-[[gnu::target("sse4.2")]] std::uint32_t CrcOfFew(Slice bytes,
-                                                 std::uint32_t crc) {
+[[gnu::target("sse4.2")]] std::uint32_t CrcOfShortInput(Slice bytes,
+                                                        std::uint32_t crc) {
   const char* at = bytes.data();
   std::uint64_t sum = ~crc;
   const std::size_t n = bytes.size();
   for (std::size_t left = n / 16; left > 0; --left) {
-    sum = __builtin_ia32_crc32di(sum, UpdateCrc<std::uint64_t>(&at));
-    sum = __builtin_ia32_crc32di(sum, UpdateCrc<std::uint64_t>(&at));
+    sum = __builtin_ia32_crc32di(sum, LoadAndAdvance<std::uint64_t>(&at));
+    sum = __builtin_ia32_crc32di(sum, LoadAndAdvance<std::uint64_t>(&at));
   }
-  if (n & 8) sum = __builtin_ia32_crc32di(sum, UpdateCrc<std::uint64_t>(&at));
+  if (n & 8)
+    sum = __builtin_ia32_crc32di(sum, LoadAndAdvance<std::uint64_t>(&at));
   auto rest = static_cast<std::uint32_t>(sum);
-  if (n & 4) rest = __builtin_ia32_crc32si(rest, UpdateCrc<std::uint32_t>(&at));
-  if (n & 2) rest = __builtin_ia32_crc32hi(rest, UpdateCrc<std::uint16_t>(&at));
-  if (n & 1) rest = __builtin_ia32_crc32qi(rest, UpdateCrc<std::uint8_t>(&at));
+  if (n & 4)
+    rest = __builtin_ia32_crc32si(rest, LoadAndAdvance<std::uint32_t>(&at));
+  if (n & 2)
+    rest = __builtin_ia32_crc32hi(rest, LoadAndAdvance<std::uint16_t>(&at));
+  if (n & 1)
+    rest = __builtin_ia32_crc32qi(rest, LoadAndAdvance<std::uint8_t>(&at));
   return ~rest;
 }
 
 #if defined(__SSE4_2__)
-constexpr bool kHasInstruction = true;
+constexpr bool kHasCrcInstruction = true;
 #else
-const bool kHasInstruction = __builtin_cpu_supports("sse4.2") != 0;
+const bool kHasCrcInstruction = __builtin_cpu_supports("sse4.2") != 0;
 #endif
 #endif
 
@@ -58,8 +62,8 @@ const bool kHasInstruction = __builtin_cpu_supports("sse4.2") != 0;
 
 std::uint32_t Crc32c(Slice bytes, std::uint32_t crc) {
 #if defined(__x86_64__)
-  if (bytes.size() < kShortInputBytes && kHasInstruction)
-    return CrcOfFew(bytes, crc);
+  if (bytes.size() < kShortInputBytes && kHasCrcInstruction)
+    return CrcOfShortInput(bytes, crc);
 #endif
   return CrcOfLongInput(bytes, crc);
 }

@@ -33,7 +33,7 @@ constexpr std::array<Table, 8> MakeTables() {
 constexpr std::array<Table, 8> kTables = MakeTables();
 
 // Returns the CRC of the four bytes of `word` followed by `after` zero bytes.
-std::uint32_t Lookup(std::uint32_t word, std::size_t after) {
+std::uint32_t CrcOfWord(std::uint32_t word, std::size_t after) {
   return kTables[after + 3][word & 255] ^ kTables[after + 2][word >> 8 & 255] ^
          kTables[after + 1][word >> 16 & 255] ^ kTables[after][word >> 24];
 }
@@ -47,7 +47,7 @@ std::uint32_t Crc32c(Slice bytes, std::uint32_t crc) {
   for (; end - at >= 8; at += 8) {
     std::uint32_t words[2];
     std::memcpy(words, at, sizeof(words));
-    crc = Lookup(words[0] ^ crc, 4) ^ Lookup(words[1], 0);
+    crc = CrcOfWord(words[0] ^ crc, 4) ^ CrcOfWord(words[1], 0);
   }
   for (; at != end; ++at) {
     crc =

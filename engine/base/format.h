@@ -18,8 +18,9 @@
 //       result of a session has its own record (engine/session/session_table.h)
 //   4   a batch that would return more than kMaxReturnedBytes is refused as a
 //       whole
-//   5   a batch whose work on values exceeds kMaxWork is refused as a whole
-//   6   a command does not see a value that had expired at the time in its log
+//   5   a batch whose work on values exceeds kMaxBatchWorkBytes is refused as a
+//   whole 6   a command does not see a value that had expired at the time in
+//   its log
 //       entry. A leader may purge tombstones (engine/replica/purger.h).
 //       An operation may compare the old value (txn::Op::Match). The log may
 //       have the users of a real cluster (wire::OpKind::kUsers)

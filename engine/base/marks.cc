@@ -13,14 +13,14 @@ constexpr std::array<MarkInfo, kMarkCount> kMarks = {{
 #undef WR_MARK_DEF
 }};
 
-constexpr std::array<MutantInfo, kAllMutants> kMutants = {{
+constexpr std::array<MutantInfo, kTotalMutantCount> kMutants = {{
 #define WR_MUTANT_DEF(id, name, source, about) MutantInfo{name, source, about},
 #include "engine/base/mutants.def"
 #include "engine/base/planted.def"
 #undef WR_MUTANT_DEF
 }};
 
-static_assert(kMarkCount <= kMaxMarks && kAllMutants <= kMaxMutants);
+static_assert(kMarkCount <= kMaxMarks && kTotalMutantCount <= kMaxMutants);
 
 }  // namespace
 
@@ -35,7 +35,7 @@ std::optional<Mark> FindMark(Slice name) {
 }
 
 std::optional<Mutant> FindMutant(Slice name) {
-  for (std::size_t i = 0; i < kAllMutants; ++i) {
+  for (std::size_t i = 0; i < kTotalMutantCount; ++i) {
     if (kMutants[i].name == name) return Mutant(i);
   }
   return std::nullopt;

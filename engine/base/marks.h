@@ -44,15 +44,15 @@ enum class Mutant : std::uint16_t {
 inline constexpr std::size_t kMarkCount = std::size_t(Mark::kCount);
 
 struct MarkInfo {
-  Slice name;   // "wal.torn_tail", as scenarios write it
-  Slice about;  // one sentence
+  Slice name;         // "wal.torn_tail", as scenarios write it
+  Slice description;  // one sentence
 };
 struct MutantInfo {
   Slice name;  // "wal_ack_before_sync", as scenarios write it
   // The real bug that it imitates, such as "etcd#20418"; "house" if there is
   // none.
-  Slice source;
-  Slice about;
+  Slice imitated_bug;
+  Slice description;
 };
 const MarkInfo& Info(Mark mark);
 const MutantInfo& Info(Mutant mutant);

@@ -31,7 +31,7 @@ enum class Planted : std::uint16_t {
 };
 
 // Both lists together.
-inline constexpr std::size_t kAllMutants = std::size_t(Planted::kCount);
+inline constexpr std::size_t kTotalMutantCount = std::size_t(Planted::kCount);
 
 }  // namespace wringer
 

@@ -10,7 +10,7 @@
 namespace wringer {
 
 using Ppm = std::uint32_t;  // 1,000,000 means always
-inline constexpr Ppm kAlways = 1'000'000;
+inline constexpr Ppm kAlwaysPpm = 1'000'000;
 
 inline constexpr std::uint64_t kKiB = 1024;
 inline constexpr std::uint64_t kMiB = 1024 * kKiB;

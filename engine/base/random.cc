@@ -7,7 +7,7 @@ namespace {
 
 // -ln(x) * 2^32 for x = 1/2 + i/512, i = 0..256, rounded to nearest. A table,
 // because the results of libm differ between machines.
-constexpr std::uint32_t kMinusLog[257] = {
+constexpr std::uint32_t kNegativeLogTable[257] = {
     0xb17217f8u, 0xb07297a3u, 0xaf741551u, 0xae768f0cu, 0xad7a02e2u,
     0xac7e6ee7u, 0xab83d136u, 0xaa8a27eeu, 0xa9917134u, 0xa899ab33u,
     0xa7a2d41bu, 0xa6acea20u, 0xa5b7eb7du, 0xa4c3d670u, 0xa3d0a93fu,
@@ -74,8 +74,8 @@ std::uint64_t ExponentialQuantile32(std::uint64_t bits) {
   const std::uint64_t mantissa = x << octave;  // in [2^63, 2^64)
   const std::uint64_t segment = (mantissa >> 55) & 0xff;
   const std::uint64_t fraction = (mantissa >> 23) & 0xffffffffu;
-  const std::uint64_t high = kMinusLog[segment];
-  const std::uint64_t low = kMinusLog[segment + 1];
+  const std::uint64_t high = kNegativeLogTable[segment];
+  const std::uint64_t low = kNegativeLogTable[segment + 1];
   return static_cast<std::uint64_t>(octave) * kLn2 + high -
          (((high - low) * fraction) >> 32);
 }

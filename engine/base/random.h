@@ -3,9 +3,9 @@
 // change any unrelated draw. The purpose says what the draw is for, the entity
 // for whom (a node, a link), and the ordinal counts the draws.
 //
-//   Random r(seed, Purpose("net.latency"), link_id);
+//   Random r(seed, PurposeId("net.latency"), link_id);
 //   Nanos d = r.At(ordinal).Between(lo, hi);       // no state: by ordinal
-//   RandomStream s(seed, Purpose("raft.election"), node);
+//   RandomStream s(seed, PurposeId("raft.election"), node);
 //   Nanos t = s.Between(lo, hi);                   // a sequence
 //
 // Only integer arithmetic is used, so results are the same with every compiler
@@ -31,7 +31,7 @@ constexpr std::uint64_t Mix64(std::uint64_t z) {
 }
 
 // Turns the name of a purpose into a stable id (FNV-1a, at compile time).
-constexpr std::uint64_t Purpose(const char* name) {
+constexpr std::uint64_t PurposeId(const char* name) {
   std::uint64_t h = 0xcbf29ce484222325u;
   for (; *name != '\0'; ++name) {
     h = (h ^ static_cast<unsigned char>(*name)) * 0x100000001b3u;
@@ -119,11 +119,13 @@ class RandomDraw : public Distributions<RandomDraw> {
  public:
   RandomDraw(std::uint64_t key, std::uint64_t ordinal)
       : state_(Mix64(key ^ (ordinal * 0x9e3779b97f4a7c15u))) {}
-  std::uint64_t Next() { return Mix64(state_ + 0x632be59bd9b4e019u * ++n_); }
+  std::uint64_t Next() {
+    return Mix64(state_ + 0x632be59bd9b4e019u * ++draw_count_);
+  }
 
  private:
   std::uint64_t state_;
-  std::uint64_t n_ = 0;
+  std::uint64_t draw_count_ = 0;
 };
 
 // Random draws without state: At(n) always returns the same draws.

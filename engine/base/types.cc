@@ -8,7 +8,7 @@
 namespace wringer {
 namespace {
 
-std::vector<std::string>& GivenNodeNames() {
+std::vector<std::string>& CustomNodeNames() {
   static auto* const names = new std::vector<std::string>;
   return *names;
 }
@@ -16,11 +16,11 @@ std::vector<std::string>& GivenNodeNames() {
 }  // namespace
 
 void SetNodeNames(std::vector<std::string> names) {
-  if (names != GivenNodeNames()) GivenNodeNames() = std::move(names);
+  if (names != CustomNodeNames()) CustomNodeNames() = std::move(names);
 }
 
 NodeId FindNamedNode(Slice name) {
-  const std::vector<std::string>& names = GivenNodeNames();
+  const std::vector<std::string>& names = CustomNodeNames();
   for (std::uint32_t i = 0; i < names.size(); ++i) {
     if (names[i] == name) return NodeId(i + 1);
   }
@@ -30,7 +30,7 @@ NodeId FindNamedNode(Slice name) {
 std::string NodeName(NodeId id) {
   const std::uint32_t v = id.value();
   if (v == 0) return "-";
-  if (v <= GivenNodeNames().size()) return GivenNodeNames()[v - 1];
+  if (v <= CustomNodeNames().size()) return CustomNodeNames()[v - 1];
   if (v > kClientNodeBase) return absl::StrCat("c", v - kClientNodeBase);
   if (v > kConfigNodeBase) return absl::StrCat("m", v - kConfigNodeBase);
   if (v < 10) return {'n', static_cast<char>('0' + v)};  // the common case

@@ -37,7 +37,7 @@ Operation StepOperation(OpId op, const txn::Step& step,
   operation.kind = wire::OpKind::kTxn;
   operation.write_level = level;
   txn::EncodeStep(step, &operation.value);
-  operation.queues = txn::IsPinProbe(operation.value);
+  operation.may_wait_for_locks = txn::IsPinProbe(operation.value);
   return operation;
 }
 
@@ -65,8 +65,9 @@ std::optional<txn::StepResult> StepResultOf(const Completion& completion) {
 }
 
 txn::Version VersionOf(txn::ReadItem item) {
-  txn::Version version{
-      .tag = item.tag, .is_record = item.is_record, .expires = item.expires};
+  txn::Version version{.tag = item.tag,
+                       .is_record = item.is_record,
+                       .expires_at_ms = item.expires_at_ms};
   if (item.found) version.value = std::move(item.value);
   return version;
 }

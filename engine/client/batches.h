@@ -26,8 +26,8 @@ Operation ReadOperation(OpId op, const txn::MultiRead& read,
                         wire::ReadLevel level);
 Operation StepOperation(OpId op, const txn::Step& step, wire::WriteLevel level);
 
-// Decode the response of the cluster. REQUIRES: completion.fate is kOk, and the
-// operation was made by BatchOperation or ReadOperation, respectively.
+// Decode the response of the cluster. REQUIRES: completion.op_outcome is kOk,
+// and the operation was made by BatchOperation or ReadOperation, respectively.
 absl::StatusOr<txn::BatchResult> BatchResultOf(const Completion& completion);
 absl::StatusOr<txn::MultiReadResult> ReadResultOf(const Completion& completion);
 // Returns nullopt if the step got no response, or one that cannot be decoded.

@@ -4,7 +4,8 @@
 //
 //  1. One operation is one request. Every attempt carries the same client id
 //     and sequence number, so that the session table executes it only once.
-//     (A request without an open attempt may get a new number: see Renumber.)
+//     (A request without an open attempt may get a new number: see
+//     AssignNewSeq.)
 //  2. An attempt is open from when it is sent until a response to this attempt
 //     says that it was not executed and never will be.
 //  3. The result is ok if any attempt succeeded, failed if the client gave up
@@ -86,47 +87,51 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void OnDisconnected(NodeId node) override;
 
   std::size_t outstanding() const { return pending_.size() + queued_.size(); }
-  ClientId session() const { return client_; }
+  ClientId session() const { return client_id_; }
 
  private:
   // A request that is being executed. Invariant: the timer is armed, either for
   // the timeout of the current attempt or for the pause before the next one.
-  struct Pending {
+  struct PendingRequest {
     Operation operation;
     ClientId client;  // the session in which it is executed
-    Nanos called = 0;
+    Nanos submitted_at = 0;
     std::uint32_t attempts = 0;
-    std::uint32_t withheld = 0;  // attempts that were not sent (rule 7)
+    // Attempts that were not sent (rule 7).
+    std::uint32_t withheld_attempts = 0;
     std::uint32_t redirects = 0;
-    std::uint32_t locked = 0;      // attempts refused because of a lock
-    std::uint32_t boot = 0;        // boot number in the latest attempt
-    std::uint32_t other_boot = 0;  // attempts that were refused with kOtherBoot
-    NodeId target;                 // node of the latest attempt
-    Nanos sent = 0;                // when it was sent
-    std::uint32_t followed = 0;  // attempts that followed a hint to the leader
-    std::uint32_t repeats = 0;   // attempts before a timeout (rule 8)
-    bool repeat_due = false;     // the timer is set for a repeat
+    std::uint32_t lock_refusals = 0;  // attempts refused because of a lock
+    std::uint32_t target_boot = 0;    // boot number in the latest attempt
+    // Attempts that were refused with kWrongBootId.
+    std::uint32_t boot_mismatches = 0;
+    NodeId target;      // node of the latest attempt
+    Nanos sent_at = 0;  // when it was sent
+    // Attempts that followed a hint to the leader.
+    std::uint32_t hints_followed = 0;
+    std::uint32_t repeats = 0;  // attempts before a timeout (rule 8)
+    bool repeat_due = false;    // the timer is set for a repeat
     // Rule 10: when the broken attempt would have timed out (0: none broke),
     // and the attempts that were sent before then.
-    Nanos broken_until = 0;
+    Nanos failover_until = 0;
     std::uint32_t failover_attempts = 0;
-    Router::Search search;
+    Router::NodeSearch search;
     // Attempts that may have been executed or may still be.
-    absl::InlinedVector<std::uint32_t, 4> open;
-    bool waiting = false;  // pausing before the next attempt
+    absl::InlinedVector<std::uint32_t, 4> open_attempts;
+    bool in_backoff = false;  // pausing before the next attempt
     // Why the latest attempt was withheld; kNone if it was sent.
-    RetryBudget::NodeCondition withheld_for = RetryBudget::NodeCondition::kNone;
+    RetryBudget::NodeCondition withhold_reason =
+        RetryBudget::NodeCondition::kNone;
     wire::Outcome last_refusal = wire::Outcome::kUnknown;
     env::TimerId timer;
   };
-  using Requests = std::map<RequestSeq, Pending>;
+  using Requests = std::map<RequestSeq, PendingRequest>;
 
-  struct Queued {
+  struct QueuedOperation {
     Operation operation;
-    Nanos called = 0;
-    // As in Pending. They are 0, except after Requeue.
+    Nanos submitted_at = 0;
+    // As in PendingRequest. They are 0, except after Requeue.
     std::uint32_t attempts = 0;
-    std::uint32_t locked = 0;
+    std::uint32_t lock_refusals = 0;
   };
 
   void OnTimer(std::uint64_t cookie) override;
@@ -136,33 +141,33 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void OnSessionUnknown(Requests::iterator it);
   // Puts the operation back into the queue, to be sent in the next session.
   void Requeue(Requests::iterator it);
-  void Launch(Queued&& queued, Nanos pause);
+  void Launch(QueuedOperation&& queued, Nanos pause);
   // Returns true if `operation` can be sent now. Most operations must wait for
   // the session, which only a leader can open; some reads need no session.
   bool MayLaunch(const Operation& operation) const;
   // Returns true if `operation` may bypass the queue and max_outstanding.
   bool MayBypassQueue(const Operation& operation) const;
   // The number of pending requests that have met a lock.
-  std::size_t LockWaiters() const;
+  std::size_t CountLockWaiters() const;
   void LaunchQueued();
   // Launches the queued reads that do not need an open session.
-  void LaunchEarlyReads();
+  void LaunchSessionlessReads();
   // Fails the queued operations whose deadline has passed, and arms a timer for
   // the next deadline.
   void ExpireQueued();
-  void FailQueued(Queued queued, wire::Outcome reason);
+  void FailQueued(QueuedOperation queued, wire::Outcome reason);
   void ArmQueueTimer();
   // How long an operation may stay in the queue.
   Nanos QueueTimeout() const;
   // Sends the next attempt to request.target, or withholds it.
-  void Attempt(RequestSeq seq, Pending& request);
-  void SendAttempt(RequestSeq seq, Pending& request);
+  void StartAttempt(RequestSeq seq, PendingRequest& request);
+  void SendAttempt(RequestSeq seq, PendingRequest& request);
   // Sends an attempt that ends after `wait`, and sets the timer.
-  void Transmit(RequestSeq seq, Pending& request, Nanos wait);
-  void Repeat(RequestSeq seq, Pending& request);
-  void AfterWithheld(Requests::iterator it);
+  void Transmit(RequestSeq seq, PendingRequest& request, Nanos wait);
+  void RepeatAttempt(RequestSeq seq, PendingRequest& request);
+  void OnWithheldAttemptEnd(Requests::iterator it);
   // How long to wait for the response to the next attempt.
-  Nanos AttemptTimeout(const Pending& request) const;
+  Nanos AttemptTimeout(const PendingRequest& request) const;
   // The boot number to put into a request to `node`; 0 if unknown or not
   // needed.
   std::uint32_t BootOf(NodeId node, wire::OpKind kind) const;
@@ -171,42 +176,42 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
                  const wire::ClientReply& reply);
   // `expected`: the node had already failed to respond.
   void OnConnectionBroken(Requests::iterator it, bool expected);
-  bool IsFailingOver(const Pending& request) const;
+  bool IsFailingOver(const PendingRequest& request) const;
   // Sends the request to the same node again, after a short pause.
   void AwaitUnlock(Requests::iterator it);
-  Requests::iterator Renumber(Requests::iterator it);
+  Requests::iterator AssignNewSeq(Requests::iterator it);
   // Sends the write again, with the node's current boot number.
   void ResendWithNewBoot(Requests::iterator it);
   // Sends the request again to `next`, immediately if `prompt`, else after a
   // pause. Gives up after max_attempts. If rule 4 forbids sending it again,
   // waits for a late response.
   void Retry(Requests::iterator it, NodeId next, bool prompt);
-  bool MaySendAgain(const Pending& request) const;
-  bool HasAttemptsLeft(const Pending& request) const;
+  bool MaySendAgain(const PendingRequest& request) const;
+  bool HasAttemptsLeft(const PendingRequest& request) const;
   // The time until the client gives up: at the deadline, or earlier if rule 4
   // forbids another attempt.
-  Nanos TimeLeft(const Pending& request) const;
+  Nanos TimeLeft(const PendingRequest& request) const;
   void GiveUp(Requests::iterator it);
   void Finish(Requests::iterator it, OpOutcome op_outcome, NodeId node,
               wire::ClientReply* reply);
-  void Rearm(RequestSeq seq, Pending& request, Nanos after);
+  void RearmTimer(RequestSeq seq, PendingRequest& request, Nanos after);
   Nanos Backoff(std::uint32_t attempts);
   // The pause before the next attempt of `request`.
-  Nanos Pause(const Pending& request);
+  Nanos RetryPause(const PendingRequest& request);
   // Returns the highest sequence number up to which all requests were answered
   // or given up.
-  RequestSeq Acknowledged() const;
+  RequestSeq AcknowledgedSeq() const;
 
   ClientOptions options_;  // only `nodes` changes
   env::Env* const env_;
   CompletionSink* const sink_;
-  RandomStream backoff_;
+  RandomStream backoff_random_;
   Router router_;
   RetryBudget budget_;
   Nanos write_latency_ = 0;  // a moving average; 0: unknown
 
-  ClientId client_;
-  std::uint32_t generation_ = 0;  // number of client ids used so far
+  ClientId client_id_;
+  std::uint32_t session_generation_ = 0;  // number of client ids used so far
   bool registered_ = false;
   bool session_deferred_ = false;  // see ClientOptions::session_on_demand
   RequestSeq next_seq_{1};
@@ -215,13 +220,13 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // After a shard has moved to this group, its `session` reads are sent as
   // `strong` until one `strong` read succeeds. Then the epoch of the move is
   // added here.
-  std::set<ShardEpoch> moves_seen_;
+  std::set<ShardEpoch> seen_move_epochs_;
   // Used only without sessions: the boot number of each node. A node reports it
-  // when it refuses this client's first write with kOtherBoot.
-  std::map<NodeId, std::uint32_t> boots_;
+  // when it refuses this client's first write with kWrongBootId.
+  std::map<NodeId, std::uint32_t> boot_by_node_;
 
   Requests pending_;  // includes registrations of sessions
-  std::deque<Queued> queued_;
+  std::deque<QueuedOperation> queued_;
   env::TimerId queue_timer_;
   wire::ClientRequest request_;  // reused to avoid allocations, like body_
   std::string body_;

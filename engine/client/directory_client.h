@@ -32,34 +32,35 @@ class DirectoryClient final : private CompletionSink {
   using Edit = std::function<absl::Status(shard::Directory*)>;
   // Returns a new operation number, unique in the cluster. Called for each
   // write.
-  using NextOp = std::function<OpId()>;
+  using OpIdGenerator = std::function<OpId()>;
 
   // `options` are the options for a client of group 1. Without `next_op` the
   // directory is only read, which needs no session. `initial_shards` is the
   // initial shard table of the cluster. `env` must outlive the client.
   DirectoryClient(ClientOptions options, shard::Table initial_shards,
-                  NextOp next_op, env::Env* env);
+                  OpIdGenerator next_op, env::Env* env);
 
   void Start();
   void OnMessage(NodeId from, Slice bytes) { client_.OnMessage(from, bytes); }
   void OnDisconnected(NodeId node) { client_.OnDisconnected(node); }
 
   // Sets the replicas of group 1. Use it if the caller has a newer list than
-  // known().
+  // cached_directory().
   void SetNodes(std::vector<NodeId> nodes) {
     client_.SetNodes(std::move(nodes));
   }
 
   // The directory as it was last read.
-  const shard::Directory& known() const { return known_; }
-  // The table for routing: usually known().table(). But if group 1 was restored
-  // from a backup, it may lack a newer table that this client has read. Then
-  // that newer table is returned, because the data groups may still follow it.
+  const shard::Directory& cached_directory() const { return cached_directory_; }
+  // The table for routing: usually cached_directory().table(). But if group 1
+  // was restored from a backup, it may lack a newer table that this client has
+  // read. Then that newer table is returned, because the data groups may still
+  // follow it.
   const shard::Table& table() const {
-    return newer_table_ ? *newer_table_ : known_.table();
+    return newer_table_ ? *newer_table_ : cached_directory_.table();
   }
-  // Makes table() return known().table() again. Call it if a group has refused
-  // an operation that was routed with table().
+  // Makes table() return cached_directory().table() again. Call it if a group
+  // has refused an operation that was routed with table().
   void DropNewerTable() { newer_table_.reset(); }
 
   // Reads the newest directory. `called` is the monotonic time at which the
@@ -75,11 +76,11 @@ class DirectoryClient final : private CompletionSink {
   void Change(Edit edit, Done done);
 
  private:
-  struct Work {
+  struct PendingChange {
     Edit edit;
     Done done;
     Nanos deadline = 0;
-    std::vector<OpId> written;  // batches sent for this change
+    std::vector<OpId> sent_write_ids;  // batches sent for this change
   };
 
   void OnCompleted(Completion& completion) override;
@@ -89,24 +90,26 @@ class DirectoryClient final : private CompletionSink {
   absl::Status ProcessResponse(const Completion& completion, bool* more);
   void OnWritten(const Completion& completion);
   // Begins the first change of the queue.
-  void Begin();
-  void Write();
+  void BeginChange();
+  void WriteChange();
   void EndChange(const absl::Status& status);
 
-  const NextOp next_op_;
+  const OpIdGenerator next_op_;
   const wire::WriteLevel write_level_;
   const Nanos deadline_;
   env::Env* const env_;
   Client client_;
   const shard::Table initial_shards_;
-  shard::Directory known_;
+  shard::Directory cached_directory_;
   std::optional<shard::Table> newer_table_;
   std::optional<shard::DirectoryRead> read_;
-  Nanos called_ = 0;  // when the deadline of `read_` began; 0: at each request
-  std::vector<Done> readers_;                    // wait for the current read
-  std::vector<std::pair<Nanos, Done>> waiting_;  // wait for the next read
-  std::deque<Work> changes_;
-  shard::Directory next_;  // result of the first queued change
+  // When the deadline of `read_` began; 0: at each request.
+  Nanos read_requested_at_ = 0;
+  std::vector<Done> current_read_waiters_;  // wait for the current read
+  // Wait for the next read.
+  std::vector<std::pair<Nanos, Done>> next_read_waiters_;
+  std::deque<PendingChange> changes_;
+  shard::Directory edited_directory_;  // result of the first queued change
 };
 
 }  // namespace wringer::client

@@ -21,16 +21,16 @@ absl::Status StatusOf(const IndexCommand& command, IndexResult::Status status) {
   switch (status) {
     case IndexResult::Status::kDone:
       break;
-    case IndexResult::Status::kOther:
+    case IndexResult::Status::kSpecConflict:
       return absl::AlreadyExistsError(
           absl::StrCat("index \"", name,
                        "\" already exists with a different definition: drop it "
                        "first, or choose another name"));
-    case IndexResult::Status::kUnknown:
+    case IndexResult::Status::kNotFound:
       return absl::NotFoundError(
           absl::StrCat("index \"", name,
                        "\" does not exist; list indexes with \"indexes\""));
-    case IndexResult::Status::kTooMany:
+    case IndexResult::Status::kTooManyIndexes:
       return absl::ResourceExhaustedError(absl::StrCat(
           "too many indexes (max ", query::kMaxIndexes, "): drop one first"));
   }
@@ -52,7 +52,8 @@ absl::Status FailureOf(const Completion& completion) {
                    " did not respond: repeat the command"));
 }
 
-const Index* Find(const std::vector<Index>& indexes, const std::string& name) {
+const Index* FindIndex(const std::vector<Index>& indexes,
+                       const std::string& name) {
   const auto index =
       std::find_if(indexes.begin(), indexes.end(),
                    [&name](const Index& one) { return one.spec.name == name; });
@@ -76,14 +77,14 @@ void IndexRunner::Start(OpId op, Done done) {
   for (const shard::Row& row : groups_->Table().rows()) {
     groups.insert(row.group);
   }
-  open_ = groups.size();
+  unfinished_groups_ = groups.size();
   for (const GroupId group : groups) Send(group, command_);
 }
 
 void IndexRunner::Send(GroupId group, const IndexCommand& command) {
   const txn::Step step{.kind = txn::Step::Kind::kIndex,
                        .txns = {},
-                       .index = query::EncodeIndexCommand(command)};
+                       .index_command = query::EncodeIndexCommand(command)};
   Operation operation = StepOperation(op_, step, level_);
   operation.epoch = groups_->Table().epoch();
   operation.cookie = group.value();
@@ -103,25 +104,26 @@ void IndexRunner::OnCompleted(const Completion& completion) {
   const bool dropped_before =
       command_.kind == IndexCommand::Kind::kDrop && absl::IsNotFound(status);
   if (!status.ok() && !dropped_before) return Finish(status);
-  found_ |= status.ok();
-  const Index* const index = Find(response.indexes, command_.spec.name);
+  any_group_executed_ |= status.ok();
+  const Index* const index = FindIndex(response.indexes, command_.spec.name);
   const bool incomplete = command_.kind == IndexCommand::Kind::kCreate &&
-                          index != nullptr && index->complete == LogIndex{};
+                          index != nullptr && index->completed_at == LogIndex{};
   if (incomplete) {
     return Send(group, {.kind = IndexCommand::Kind::kBuild,
                         .spec = {.name = command_.spec.name}});
   }
   indexes_[group] = std::move(response.indexes);
-  if (--open_ == 0) Finish(found_ ? absl::OkStatus() : status);
+  if (--unfinished_groups_ == 0)
+    Finish(any_group_executed_ ? absl::OkStatus() : status);
 }
 
-std::vector<std::string> IndexRunner::Lines() const {
+std::vector<std::string> IndexRunner::DescribeIndexes() const {
   StringMap<std::string> lines;
   for (const auto& [group, indexes] : indexes_) {
     for (const Index& index : indexes) {
       const query::IndexSpec& spec = index.spec;
       std::string& line = lines[spec.name];
-      const bool complete = index.complete != LogIndex{};
+      const bool complete = index.completed_at != LogIndex{};
       if (!line.empty() && complete) continue;
       line =
           absl::StrCat(spec.name, " on ", spec.prefix, "* field ", spec.field,
@@ -135,7 +137,7 @@ std::vector<std::string> IndexRunner::Lines() const {
 
 void IndexRunner::Finish(const absl::Status& status) {
   Done done = std::exchange(done_, nullptr);
-  status.ok() ? done(Lines()) : done(status);
+  status.ok() ? done(DescribeIndexes()) : done(status);
 }
 
 }  // namespace wringer::client

@@ -49,15 +49,15 @@ class IndexRunner final {
  private:
   void Send(GroupId group, const query::IndexCommand& command);
   void Finish(const absl::Status& status);
-  std::vector<std::string> Lines() const;
+  std::vector<std::string> DescribeIndexes() const;
 
   query::IndexCommand command_;
   const wire::WriteLevel level_;
   GroupAccess* const groups_;
   OpId op_;
   Done done_;
-  std::size_t open_ = 0;  // groups that have not finished
-  bool found_ = false;    // a group has executed the command
+  std::size_t unfinished_groups_ = 0;  // groups that have not finished
+  bool any_group_executed_ = false;    // a group has executed the command
   // The indexes of each group.
   std::map<GroupId, std::vector<query::Index>> indexes_;
 };

@@ -24,8 +24,8 @@ MultiReadResult ItemsOf(query::QueryResult response) {
                             .value = std::move(row.value),
                             .is_record = row.is_record});
   }
-  result.more = response.next.has_value();
-  if (result.more) result.next = *response.next + '\0';
+  result.has_more = response.continue_after.has_value();
+  if (result.has_more) result.next_key = *response.continue_after + '\0';
   return result;
 }
 
@@ -50,10 +50,10 @@ MultiGroupClient::MultiGroupClient(const ShardedOptions& options,
       env_(env),
       sink_(sink),
       client_(options, env, this),
-      updates_({.txn = {.write_level = options.client.register_level,
-                        .vote_level = options.client.register_level,
+      updates_({.txn = {.write_level = options.client.session_open_level,
+                        .vote_level = options.client.session_open_level,
                         .deadline = options.client.deadline,
-                        .first_txn = first_txn},
+                        .txn_id_base = first_txn},
                 .read_level = {ReadLevelKind::kStrong, 0}},
                env, this) {}
 
@@ -67,7 +67,7 @@ void MultiGroupClient::Submit(Operation operation) {
 }
 
 void MultiGroupClient::SendTo(GroupId group, Operation operation) {
-  sent_.insert(operation.op);
+  direct_ops_.insert(operation.op);
   client_.SubmitTo(group, std::move(operation));
 }
 
@@ -86,14 +86,14 @@ void MultiGroupClient::SubmitBatch(Operation operation) {
   for (const txn::Expect& expect : batch.expects) keys.push_back(expect.key);
   for (const txn::Op& op : batch.ops) keys.push_back(op.key);
   if (!valid || keys.empty() || !SpansGroups(keys)) {
-    operation.several_keys = keys.size() > 1;
+    operation.is_multi_key = keys.size() > 1;
     if (!keys.empty()) operation.key = std::move(keys.front());
     return client_.Submit(std::move(operation));
   }
   const OpId op = operation.op;
   const Nanos called = env_->clock->Monotonic();
-  const std::optional<wire::WriteLevel> level =
-      LevelIfStronger(operation.write_level, options_.client.register_level);
+  const std::optional<wire::WriteLevel> level = LevelIfStronger(
+      operation.write_level, options_.client.session_open_level);
   updates_.transactions().Execute(
       op, std::move(batch),
       [this, called, operation = std::move(operation)](TxnResult done) mutable {
@@ -102,7 +102,8 @@ void MultiGroupClient::SubmitBatch(Operation operation) {
         completion.reason = done.reason;
         completion.node = done.node;
         completion.attempts = done.attempts;
-        completion.reply.cas_applied = !done.batch.failed.has_value();
+        completion.reply.cas_applied =
+            !done.batch.failed_expect_index.has_value();
         txn::EncodeBatchResult(done.batch, &completion.reply.value);
         Finish(std::move(operation), called, std::move(completion));
       },
@@ -118,7 +119,7 @@ void MultiGroupClient::SubmitRead(Operation operation) {
   if (SpansGroups(read.keys)) {
     return ReadKeys(std::move(operation), std::move(read.keys), /*more=*/false);
   }
-  operation.several_keys = read.keys.size() > 1;
+  operation.is_multi_key = read.keys.size() > 1;
   operation.key = std::move(read.keys.front());
   client_.Submit(std::move(operation));
 }
@@ -154,19 +155,19 @@ void MultiGroupClient::ReadKeys(Operation operation,
         for (const std::string& key : wanted) {
           // Stop at the size limit; the caller asks again for the rest. The
           // limit can be reached here because a key may be named many times.
-          result.more = bytes >= txn::kMaxResponseBytes;
-          if (result.more) break;
+          result.has_more = bytes >= txn::kMaxResponseBytes;
+          if (result.has_more) break;
           const auto at = std::lower_bound(keys.begin(), keys.end(), key);
           const txn::Version& version =
-              done.read[static_cast<std::size_t>(at - keys.begin())];
+              done.read_versions[static_cast<std::size_t>(at - keys.begin())];
           result.items.push_back({.found = version.value.has_value(),
                                   .tag = version.tag,
                                   .value = version.value.value_or(""),
                                   .is_record = version.is_record,
-                                  .expires = version.expires});
+                                  .expires_at_ms = version.expires_at_ms});
           bytes += result.items.back().value.size();
         }
-        result.more |= more;
+        result.has_more |= more;
         txn::EncodeMultiReadResult(result, &completion.reply.value);
         Finish(std::move(operation), called, std::move(completion));
       });
@@ -184,7 +185,7 @@ void MultiGroupClient::ReadRange(Operation operation, const MultiRead& read) {
       scan,
       QueryOptions{.level = operation.read_level,
                    .deadline = options_.client.deadline,
-                   .pin_level = options_.client.register_level},
+                   .pin_level = options_.client.session_open_level},
       env_, groups);
   runner->Start(op, [this, op, called, operation = std::move(operation)](
                         absl::StatusOr<query::QueryResult> response,
@@ -211,11 +212,11 @@ void MultiGroupClient::ReadRange(Operation operation, const MultiRead& read) {
 void MultiGroupClient::Finish(Operation operation, Nanos called,
                               Completion completion) {
   completion.op = operation.op;
-  completion.called = called;
-  completion.returned = env_->clock->Monotonic();
+  completion.submitted_at = called;
+  completion.completed_at = env_->clock->Monotonic();
   completion.reply.found = true;
   completion.reply.tag = operation.op;
-  completion.reply.write_level = options_.client.register_level;
+  completion.reply.write_level = options_.client.session_open_level;
   completion.reply.read_level = operation.read_level;
   completion.operation = std::move(operation);
   sink_->OnCompleted(completion);
@@ -225,18 +226,19 @@ void MultiGroupClient::OnCompleted(Completion& completion) {
   Operation& operation = completion.operation;
   const bool moved = completion.op_outcome == OpOutcome::kFailed &&
                      completion.reason == wire::Outcome::kWrongShard &&
-                     operation.several_keys;
-  if (moved && completion.returned + PauseForMove(completion.attempts) <
-                   completion.called + options_.client.deadline) {
-    operation.called = completion.called;
+                     operation.is_multi_key;
+  if (moved && completion.completed_at + PauseForMove(completion.attempts) <
+                   completion.submitted_at + options_.client.deadline) {
+    operation.submitted_at = completion.submitted_at;
     operation.refused_attempts = completion.attempts;
     return Submit(std::move(operation));
   }
-  if (!operation.to_group) return sink_->OnCompleted(completion);
-  if (sent_.erase(completion.op) > 0) return sink_->OnCompleted(completion);
+  if (!operation.addressed_to_group) return sink_->OnCompleted(completion);
+  if (direct_ops_.erase(completion.op) > 0)
+    return sink_->OnCompleted(completion);
   const auto scan = scans_.find(completion.op);
   if (scan != scans_.end()) return scan->second->OnCompleted(completion);
-  if (on_part_) on_part_(completion);
+  if (part_observer_) part_observer_(completion);
   updates_.HandleCompletion(completion);
 }
 

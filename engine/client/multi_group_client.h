@@ -43,10 +43,12 @@ class MultiGroupClient final : private GroupAccess, private CompletionSink {
   // `observer` sees the response to each request that a batch or a read of keys
   // has sent to one of its several groups.
   void ObserveParts(std::function<void(const Completion&)> observer) {
-    on_part_ = std::move(observer);
+    part_observer_ = std::move(observer);
   }
   // Number of transactions whose outcome has not yet reached all their groups.
-  std::size_t open() const { return updates_.transactions().open(); }
+  std::size_t open_transactions() const {
+    return updates_.transactions().open_transactions();
+  }
 
   // For callers that divide their work themselves, such as queries: see
   // ShardedClient::SubmitTo.
@@ -74,8 +76,8 @@ class MultiGroupClient final : private GroupAccess, private CompletionSink {
   ShardedClient client_;
   UpdateRunner updates_;
   std::map<OpId, std::unique_ptr<QueryRunner>> scans_;
-  std::function<void(const Completion&)> on_part_;  // may be empty
-  std::set<OpId> sent_;                             // operations sent by SendTo
+  std::function<void(const Completion&)> part_observer_;  // may be empty
+  std::set<OpId> direct_ops_;  // operations sent by SendTo
 };
 
 }  // namespace wringer::client

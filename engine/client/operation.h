@@ -23,23 +23,24 @@ struct Operation {
   // Version of the shard table with which the group was chosen.
   ShardEpoch epoch{};
   // According to that table, the group has owned the key since this epoch.
-  ShardEpoch since{};
+  ShardEpoch owned_since{};
   // When the operation was first submitted, by the client's monotonic clock. 0:
   // now.
-  Nanos called = 0;
-  NodeId node{};          // the first node to ask; 0: the client chooses
-  bool to_group = false;  // see ShardedClient::SubmitTo
+  Nanos submitted_at = 0;
+  NodeId node{};  // the first node to ask; 0: the client chooses
+  bool addressed_to_group = false;  // see ShardedClient::SubmitTo
   // True if the operation has several keys, which a shard move may put into
   // different groups. Such an operation is not routed again with a newer table;
   // the caller gets the refusal.
-  bool several_keys = false;
+  bool is_multi_key = false;
   // True if other clients wait for this operation. It may be sent several times
   // within one timeout (rule 8 in client.h), so it and its response should be
-  // small. Unless it also `queues`, overload control lets it pass (rule 6).
+  // small. Unless it also `may_wait_for_locks`, overload control lets it pass
+  // (rule 6).
   bool urgent = false;
   // True if the leader may let it wait for locks (engine/txn/lock_request.h),
   // or for writers (engine/txn/pin.h).
-  bool queues = false;
+  bool may_wait_for_locks = false;
   std::optional<std::int64_t> time{};  // see wire::Command
   // The number of attempts that went to groups that did not own the key.
   std::uint32_t refused_attempts = 0;
@@ -58,20 +59,20 @@ const char* OpOutcomeName(OpOutcome op_outcome);
 struct Completion {
   OpId op;
   OpOutcome op_outcome = OpOutcome::kUnknown;
-  // If the fate is not kOk: the last refusal; kUnknown if no node refused;
+  // If op_outcome is not kOk: the last refusal; kUnknown if no node refused;
   // kUnavailable if the deadline passed before the operation was sent.
   wire::Outcome reason = wire::Outcome::kOk;
   // Times on the client's monotonic clock.
-  Nanos called = 0;
-  Nanos returned = 0;
+  Nanos submitted_at = 0;
+  Nanos completed_at = 0;
   GroupId group{};             // the group that was asked
   NodeId node;                 // the node that executed it; 0 if not known
   std::uint32_t attempts = 0;  // total over all groups
   // Position of the command in its Redis transaction (MULTI), from 1; else 0.
-  std::uint32_t place = 0;
+  std::uint32_t position_in_multi = 0;
   ClientId client;  // the session in which it was executed
   RequestSeq seq;
-  wire::ClientReply reply;  // valid only if the fate is kOk
+  wire::ClientReply reply;  // valid only if op_outcome is kOk
   Operation operation;      // as submitted
 };
 

@@ -14,8 +14,8 @@ absl::Status Validate(const ClientOptions& options) {
   if (options.backoff_max < options.backoff_min) {
     return bad("client: backoff_max < backoff_min");
   }
-  if (options.avoid_min <= 0) return bad("client: avoid_min <= 0");
-  if (options.avoid_max < options.avoid_min) {
+  if (options.node_backoff_min <= 0) return bad("client: avoid_min <= 0");
+  if (options.node_backoff_max < options.node_backoff_min) {
     return bad("client: avoid_max < avoid_min");
   }
   if (options.max_outstanding == 0) return bad("client: max_outstanding is 0");

@@ -18,9 +18,9 @@ namespace wringer::client {
 
 // Where to send reads that any replica may answer (local, session, bounded).
 enum class ReadRouting : std::uint8_t {
-  kLeader,  // to the leader, like writes
-  kHome,    // first to the same node every time; on failure, to others
-  kSpread,  // to a random node for each operation
+  kLeader,      // to the leader, like writes
+  kHomeNode,    // first to the same node every time; on failure, to others
+  kRandomNode,  // to a random node for each operation
 };
 
 // For each group: the newest state that a set of clients has seen. See rule 5
@@ -31,7 +31,7 @@ struct ClientOptions {
   std::uint64_t cluster = 0;
   GroupId group = kFirstDataGroup;  // the group that holds the data
   std::vector<NodeId> nodes;        // the replicas, ascending
-  NodeId home;  // for kHome; 0: chosen by the client's own id
+  NodeId home_node;  // for kHomeNode; 0: chosen by the client's own id
   ReadRouting read_routing = ReadRouting::kLeader;
   // For leaderless models, in which any node coordinates. The client sends all
   // operations to its home node, and to others for a while after that node
@@ -40,7 +40,7 @@ struct ClientOptions {
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
   // Whether the model keeps sessions. If not, a write that may have been
   // executed is not sent again.
-  bool sessions = true;
+  bool uses_sessions = true;
   // If true, the session is opened for the first operation instead of at the
   // start. A short-lived client of many groups then loads only those it uses.
   bool session_on_demand = false;
@@ -52,7 +52,7 @@ struct ClientOptions {
   // count as one for the read level `session`. It must outlive them.
   SessionTokens* shared_tokens = nullptr;
   // Write level for opening a session. The model must support it.
-  wire::WriteLevel register_level;
+  wire::WriteLevel session_open_level;
   // Counts the starts of this client, from 1, so that session ids never repeat.
   Incarnation incarnation{1};
   // Distinguishes the clients of one node; less than 16.
@@ -60,7 +60,7 @@ struct ClientOptions {
   // Whether the network may deliver a message twice. Then a refusal does not
   // prove that the second copy was not executed, so a refused write usually has
   // an unknown outcome.
-  bool links_duplicate = false;
+  bool network_may_duplicate = false;
   // Whether requests carry their deadline and the client has a retry budget
   // (rules 6 and 7 in client.h).
   bool overload_protection = true;
@@ -75,9 +75,9 @@ struct ClientOptions {
   Nanos backoff_min = 5 * kMillisecond;
   Nanos backoff_max = 200 * kMillisecond;
   // How long a node that failed is avoided if others can answer too: first
-  // avoid_min, then twice as long each time, up to avoid_max.
-  Nanos avoid_min = 1 * kSecond;
-  Nanos avoid_max = 30 * kSecond;
+  // node_backoff_min, then twice as long each time, up to node_backoff_max.
+  Nanos node_backoff_min = 1 * kSecond;
+  Nanos node_backoff_max = 30 * kSecond;
   // How many redirects of one request are followed immediately. Later ones wait
   // like any retry.
   std::uint32_t immediate_redirects = 3;

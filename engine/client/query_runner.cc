@@ -33,72 +33,76 @@ QueryRunner::QueryRunner(query::Query query, const QueryOptions& options,
 void QueryRunner::Start(OpId op, Done done) {
   op_ = op;
   done_ = std::move(done);
-  started_ = env_->clock->Monotonic();
-  if (query_.within > 0) {
-    deadline_ = env_->fibers->ArmTimer(query_.within, this, kDeadline);
+  started_at_ = env_->clock->Monotonic();
+  if (query_.time_limit > 0) {
+    deadline_timer_ =
+        env_->fibers->ArmTimer(query_.time_limit, this, kDeadline);
   }
-  Begin();
+  BeginRound();
 }
 
 Nanos QueryRunner::TimeLeft() const {
-  const Nanos limit = query_.within > 0 ? query_.within : options_.deadline;
-  return started_ + limit - env_->clock->Monotonic();
+  const Nanos limit =
+      query_.time_limit > 0 ? query_.time_limit : options_.deadline;
+  return started_at_ + limit - env_->clock->Monotonic();
 }
 
-void QueryRunner::Begin() {
+void QueryRunner::BeginRound() {
   ++round_;
-  run_ =
-      std::make_unique<query::Run>(query_, groups_->Table(), options_.examine);
+  run_ = std::make_unique<query::Execution>(query_, groups_->Table(),
+                                            options_.max_examined);
   if (run_->done()) {  // no requests; `done` must be called later
-    pause_ = env_->fibers->ArmTimer(0, this, kPause);
+    pause_timer_ = env_->fibers->ArmTimer(0, this, kPause);
     return;
   }
   std::vector<GroupId> groups = GroupsToPin();
   if (groups.empty()) return Advance();
-  unread_ = {groups.begin(), groups.end()};
+  unread_pinned_groups_ = {groups.begin(), groups.end()};
   const std::uint64_t number =
       Mix64(op_.value() + (std::uint64_t{round_} << 56));
   pin_.emplace(OpId{number}, std::move(groups));
-  SendSteps();
+  SendPinSteps();
 }
 
 std::vector<GroupId> QueryRunner::GroupsToPin() const {
-  if (query_.snapshot && !query_.explain && run_->groups() > 1) {
+  if (query_.snapshot && !query_.explain && run_->group_count() > 1) {
     return run_->PendingGroups();
   }
-  if (locked_.empty() || round_ < pin_from_) return {};
+  if (locked_groups_.empty() || round_ < first_pin_round_) return {};
   std::vector<GroupId> groups = run_->PendingGroups();
-  std::erase_if(groups,
-                [this](GroupId group) { return !locked_.contains(group); });
+  std::erase_if(groups, [this](GroupId group) {
+    return !locked_groups_.contains(group);
+  });
   return groups;
 }
 
-void QueryRunner::SendSteps() {
+void QueryRunner::SendPinSteps() {
   const ShardEpoch epoch = groups_->Table().epoch();
   for (const auto& [group, step] : pin_->TakeSteps()) {
     Operation operation = StepOperation(op_, step, options_.pin_level);
     operation.epoch = epoch;
     operation.cookie = CookieOf(round_, group);
     // Overload control may refuse the probe. Later steps keep writers waiting.
-    operation.urgent = !operation.queues;
-    if (operation.queues && query_.within == 0) operation.called = started_;
+    operation.urgent = !operation.may_wait_for_locks;
+    if (operation.may_wait_for_locks && query_.time_limit == 0)
+      operation.submitted_at = started_at_;
     groups_->SubmitTo(group, std::move(operation));
   }
 }
 
-void QueryRunner::OnStep(const Completion& completion) {
+void QueryRunner::OnPinStepResponse(const Completion& completion) {
   const Operation& step = completion.operation;
   // The probe has waited for as long as it may (rule 9 in client.h).
-  if (step.queues && query_.within == 0 &&
+  if (step.may_wait_for_locks && query_.time_limit == 0 &&
       completion.reason == Outcome::kLocked) {
-    locked_.insert(GroupId(std::uint32_t(step.cookie)));
+    locked_groups_.insert(GroupId(std::uint32_t(step.cookie)));
     return Finish(absl::DeadlineExceededError(
         "transactions had locked its keys for too long; nothing is returned"));
   }
   const auto result = StepResultOf(completion);
   pin_->OnResponse(GroupId(std::uint32_t(step.cookie)),
                    result ? &*result : nullptr);
-  SendSteps();
+  SendPinSteps();
   switch (pin_->state()) {
     case txn::Pin::State::kHeld:
     case txn::Pin::State::kReleased:
@@ -108,7 +112,7 @@ void QueryRunner::OnStep(const Completion& completion) {
       // A pin blocks writers, and it fails again and again if a transaction
       // cannot end. So if attempt n of the query fails to pin, do not pin again
       // before attempt 2n. (Snapshot queries pin in every attempt.)
-      pin_from_ = 2 * round_;
+      first_pin_round_ = 2 * round_;
       return Restart();
     case txn::Pin::State::kProbing:
     case txn::Pin::State::kLocking:
@@ -122,25 +126,25 @@ void QueryRunner::Restart() {
   if (TimeLeft() <= pause) return Finish(DeadlineError());
   if (pin_) {
     pin_->Release();
-    SendSteps();
+    SendPinSteps();
     pin_.reset();
   }
   run_.reset();
-  pause_ = env_->fibers->ArmTimer(pause, this, kPause);
+  pause_timer_ = env_->fibers->ArmTimer(pause, this, kPause);
 }
 
 void QueryRunner::Advance() {
-  if (run_->lost()) return Restart();
-  const bool read =
-      unread_.empty() || run_->done() || WR_MUTANT(kPinReleasedEarly);
+  if (run_->snapshot_lost()) return Restart();
+  const bool read = unread_pinned_groups_.empty() || run_->done() ||
+                    WR_MUTANT(kPinReleasedEarly);
   if (pin_ && pin_->state() == txn::Pin::State::kHeld && read) {
     pin_->Release();
-    SendSteps();
+    SendPinSteps();
   }
   const bool certain = !pin_ || pin_->state() == txn::Pin::State::kReleased;
   if (run_->done() && certain) return Finish(run_->Finish());
   for (query::PageRequest& request : run_->TakeRequests()) {
-    request.page.within = std::max<Nanos>(1, TimeLeft());
+    request.page.time_limit = std::max<Nanos>(1, TimeLeft());
     Operation operation;
     operation.op = op_;
     operation.kind = wire::OpKind::kQuery;
@@ -158,7 +162,7 @@ void QueryRunner::Advance() {
     }
     // Writers wait for this page, so a lost message must not cost a timeout.
     operation.urgent = pin_ && pin_->state() == txn::Pin::State::kHeld;
-    if (query_.within == 0) operation.called = started_;
+    if (query_.time_limit == 0) operation.submitted_at = started_at_;
     groups_->SubmitTo(request.group, std::move(operation));
   }
 }
@@ -167,7 +171,7 @@ void QueryRunner::OnCompleted(Completion& completion) {
   const std::uint64_t cookie = completion.operation.cookie;
   if (run_ == nullptr || cookie >> 32 != round_) return;
   if (completion.operation.kind == wire::OpKind::kTxn) {
-    if (pin_) OnStep(completion);
+    if (pin_) OnPinStepResponse(completion);
     return;
   }
   if (completion.op_outcome != OpOutcome::kOk) return OnRefused(completion);
@@ -179,7 +183,7 @@ void QueryRunner::OnCompleted(Completion& completion) {
       completion.reply.read_level.kind < delivered_level_.kind) {
     delivered_level_ = completion.reply.read_level;
   }
-  unread_.erase(GroupId(std::uint32_t(cookie)));
+  unread_pinned_groups_.erase(GroupId(std::uint32_t(cookie)));
   run_->OnPage(GroupId(std::uint32_t(cookie)), completion.node,
                completion.reply.position, std::move(result));
   Advance();
@@ -196,7 +200,8 @@ void QueryRunner::OnRefused(const Completion& completion) {
       WR_MARK(kQueryRoutedAgain);
       break;
     case Outcome::kLocked:
-      locked_.insert(GroupId(std::uint32_t(completion.operation.cookie)));
+      locked_groups_.insert(
+          GroupId(std::uint32_t(completion.operation.cookie)));
       break;
     case Outcome::kSessionUnknown:  // a new session is being opened
       break;
@@ -210,7 +215,7 @@ void QueryRunner::OnRefused(const Completion& completion) {
 
 namespace {
 
-std::string AmountText(Nanos limit) {
+std::string TimeLimitText(Nanos limit) {
   return limit % kMillisecond == 0 ? absl::StrCat(limit / kMillisecond, " ms")
                                    : absl::StrCat(limit / kMicrosecond, " us");
 }
@@ -218,36 +223,37 @@ std::string AmountText(Nanos limit) {
 }  // namespace
 
 absl::Status QueryRunner::DeadlineError() const {
-  const Nanos limit = query_.within > 0 ? query_.within : options_.deadline;
+  const Nanos limit =
+      query_.time_limit > 0 ? query_.time_limit : options_.deadline;
   std::string done = "a shard was still moving";
   if (hit_locks()) {
     done = "transactions had locked its keys";
   } else if (run_ != nullptr) {
-    done = absl::StrCat(run_->answered(), " of ", run_->groups(),
+    done = absl::StrCat(run_->finished_groups(), " of ", run_->group_count(),
                         " groups had responded");
   }
-  return absl::DeadlineExceededError(absl::StrCat("no response within ",
-                                                  AmountText(limit), ": ", done,
-                                                  "; nothing is returned"));
+  return absl::DeadlineExceededError(
+      absl::StrCat("no response within ", TimeLimitText(limit), ": ", done,
+                   "; nothing is returned"));
 }
 
 void QueryRunner::OnTimer(std::uint64_t cookie) {
   if (cookie == kDeadline) {
-    deadline_ = env::TimerId{};
+    deadline_timer_ = env::TimerId{};
     return Finish(DeadlineError());
   }
-  pause_ = env::TimerId{};
-  if (run_ == nullptr) return Begin();
+  pause_timer_ = env::TimerId{};
+  if (run_ == nullptr) return BeginRound();
   Finish(run_->Finish());
 }
 
 void QueryRunner::Cancel() {
-  if (deadline_.value() != 0) env_->fibers->CancelTimer(deadline_);
-  if (pause_.value() != 0) env_->fibers->CancelTimer(pause_);
-  deadline_ = pause_ = env::TimerId{};
+  if (deadline_timer_.value() != 0) env_->fibers->CancelTimer(deadline_timer_);
+  if (pause_timer_.value() != 0) env_->fibers->CancelTimer(pause_timer_);
+  deadline_timer_ = pause_timer_ = env::TimerId{};
   if (pin_) {
     pin_->Release();
-    SendSteps();
+    SendPinSteps();
     pin_.reset();
   }
   run_.reset();

@@ -51,7 +51,7 @@ struct QueryOptions {
   // Write level for pins, which must survive the loss of a leader.
   wire::WriteLevel pin_level{wire::WriteLevelKind::kQuorum, 0};
   // Limit of keys that one page reads.
-  std::uint32_t examine = query::kMaxExamined;
+  std::uint32_t max_examined = query::kMaxExamined;
 };
 
 class QueryRunner final : private env::TimerTarget {
@@ -77,18 +77,18 @@ class QueryRunner final : private env::TimerTarget {
   // Stops the query and releases its pin. `done` is never called.
   void Cancel();
   // True if the locks of transactions have made the query start again.
-  bool hit_locks() const { return !locked_.empty(); }
+  bool hit_locks() const { return !locked_groups_.empty(); }
 
  private:
   enum Timer : std::uint64_t { kDeadline, kPause };
 
   void OnTimer(std::uint64_t cookie) override;
-  void Begin();
+  void BeginRound();
   // The groups whose writers must be blocked (engine/txn/pin.h) until they have
   // answered the first page.
   std::vector<GroupId> GroupsToPin() const;
-  void SendSteps();
-  void OnStep(const Completion& completion);
+  void SendPinSteps();
+  void OnPinStepResponse(const Completion& completion);
   void Restart();
   // Sends the next requests, or ends the query if there are none.
   void Advance();
@@ -103,16 +103,19 @@ class QueryRunner final : private env::TimerTarget {
   GroupAccess* const groups_;
   OpId op_;
   Done done_;
-  Nanos started_ = 0;
+  Nanos started_at_ = 0;
   wire::ReadLevel delivered_level_;
-  std::unique_ptr<query::Run> run_;  // null in the pause before a restart
-  std::uint32_t round_ = 0;          // counts starts, to drop old responses
+  std::unique_ptr<query::Execution> run_;  // null in the pause before a restart
+  std::uint32_t round_ = 0;  // counts starts, to drop old responses
   std::optional<txn::Pin> pin_;
-  std::set<GroupId> locked_;    // groups that have refused because of locks
-  std::set<GroupId> unread_;    // pinned groups whose first page is missing
-  std::uint32_t pin_from_ = 0;  // the first round that may pin `locked_`
-  env::TimerId deadline_;
-  env::TimerId pause_;
+  // Groups that have refused because of locks.
+  std::set<GroupId> locked_groups_;
+  // Pinned groups whose first page is missing.
+  std::set<GroupId> unread_pinned_groups_;
+  // The first round that may pin `locked_groups_`.
+  std::uint32_t first_pin_round_ = 0;
+  env::TimerId deadline_timer_;
+  env::TimerId pause_timer_;
 };
 
 }  // namespace wringer::client

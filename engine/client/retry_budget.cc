@@ -8,16 +8,16 @@ namespace {
 // One token comes in this time. So a client notices at most this much later
 // that a node is back.
 constexpr Nanos kTokenInterval = 500 * kMillisecond;
-constexpr Nanos kEarnedBySuccess = kTokenInterval + kTokenInterval / 8;
+constexpr Nanos kCreditPerSuccess = kTokenInterval + kTokenInterval / 8;
 // What a client can save by waiting.
 constexpr Nanos kMaxIdleBalance = 10 * kTokenInterval;
 // What it can save by successes. One sync answers many writes at once.
 constexpr Nanos kMaxEarnedBalance = 256 * kTokenInterval;
-constexpr Nanos kOverloadedFor = 1 * kSecond;
+constexpr Nanos kOverloadDuration = 1 * kSecond;
 
 }  // namespace
 
-RetryBudget::TokenBucket& RetryBudget::BucketOf(Service service, Nanos now) {
+RetryBudget::TokenBucket& RetryBudget::BucketOf(BucketKey service, Nanos now) {
   TokenBucket& account =
       buckets_
           .try_emplace(service, TokenBucket{.balance = kMaxIdleBalance,
@@ -32,7 +32,7 @@ RetryBudget::TokenBucket& RetryBudget::BucketOf(Service service, Nanos now) {
   return account;
 }
 
-RetryBudget::NodeCondition RetryBudget::ConditionOf(Service service,
+RetryBudget::NodeCondition RetryBudget::ConditionOf(BucketKey service,
                                                     Nanos now) const {
   const auto it = buckets_.find(service);
   if (it == buckets_.end()) return NodeCondition::kNone;
@@ -41,7 +41,7 @@ RetryBudget::NodeCondition RetryBudget::ConditionOf(Service service,
                                            : NodeCondition::kNone;
 }
 
-bool RetryBudget::TrySpend(Service service, Nanos now) {
+bool RetryBudget::TrySpend(BucketKey service, Nanos now) {
   if (ConditionOf(service, now) == NodeCondition::kNone) return true;
   TokenBucket& account = BucketOf(service, now);
   if (account.balance < kTokenInterval) return false;
@@ -49,7 +49,7 @@ bool RetryBudget::TrySpend(Service service, Nanos now) {
   return true;
 }
 
-void RetryBudget::OnTimeout(Service service, Nanos now) {
+void RetryBudget::OnTimeout(BucketKey service, Nanos now) {
   BucketOf(service, now).silent = true;
 }
 
@@ -60,15 +60,16 @@ void RetryBudget::OnMessageFrom(NodeId node) {
   }
 }
 
-void RetryBudget::OnOutcome(Service service, wire::Outcome outcome, Nanos now) {
+void RetryBudget::OnOutcome(BucketKey service, wire::Outcome outcome,
+                            Nanos now) {
   const bool overloaded = outcome == wire::Outcome::kOverloaded;
   if (!overloaded && !buckets_.contains(service)) return;
   TokenBucket& account = BucketOf(service, now);
-  if (overloaded) account.overloaded_until = now + kOverloadedFor;
+  if (overloaded) account.overloaded_until = now + kOverloadDuration;
   // The node has also executed a request that met a lock.
   if (outcome == wire::Outcome::kOk || outcome == wire::Outcome::kLocked) {
     account.balance =
-        std::min(kMaxEarnedBalance, account.balance + kEarnedBySuccess);
+        std::min(kMaxEarnedBalance, account.balance + kCreditPerSuccess);
   }
 }
 

@@ -33,20 +33,20 @@ class RetryBudget {
 
   // Reads and writes have separate budgets: a disk that is too slow for the
   // writes need not delay the reads.
-  struct Service {
+  struct BucketKey {
     NodeId node;
-    bool reads = false;
-    auto operator<=>(const Service&) const = default;
+    bool for_reads = false;
+    auto operator<=>(const BucketKey&) const = default;
   };
 
-  NodeCondition ConditionOf(Service service, Nanos now) const;
+  NodeCondition ConditionOf(BucketKey service, Nanos now) const;
   // Takes a token for one attempt. Returns false if the attempt must not be
   // sent.
-  bool TrySpend(Service service, Nanos now);
-  void OnTimeout(Service service, Nanos now);
+  bool TrySpend(BucketKey service, Nanos now);
+  void OnTimeout(BucketKey service, Nanos now);
   // Call for every reply, and then OnOutcome if its request is still known.
   void OnMessageFrom(NodeId node);
-  void OnOutcome(Service service, wire::Outcome outcome, Nanos now);
+  void OnOutcome(BucketKey service, wire::Outcome outcome, Nanos now);
 
  private:
   struct TokenBucket {
@@ -56,10 +56,10 @@ class RetryBudget {
     Nanos overloaded_until = 0;
   };
 
-  TokenBucket& BucketOf(Service service, Nanos now);
+  TokenBucket& BucketOf(BucketKey service, Nanos now);
 
   // Only those that ever had a problem.
-  std::map<Service, TokenBucket> buckets_;
+  std::map<BucketKey, TokenBucket> buckets_;
 };
 
 }  // namespace wringer::client

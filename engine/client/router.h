@@ -18,7 +18,7 @@ namespace wringer::client {
 class Router {
  public:
   // `draws` chooses the first guess of the leader, and the nodes for
-  // ReadRouting::kSpread. REQUIRES: valid options.
+  // ReadRouting::kRandomNode. REQUIRES: valid options.
   Router(const ClientOptions& options, NodeId self, RandomStream draws);
 
   // The state of one operation's search for a node. The search tries the nodes
@@ -26,29 +26,30 @@ class Router {
   // hints (a node that refuses may name the leader), but each hint only once
   // and without advancing the position. So the search reaches every node, even
   // if two nodes name each other as leader.
-  struct Search {
-    NodeId asked;                             // position in the ring
-    absl::InlinedVector<NodeId, 4> followed;  // hints tried at this position
+  struct NodeSearch {
+    NodeId ring_position;  // position in the ring
+    // Hints tried at this position.
+    absl::InlinedVector<NodeId, 4> followed_hints;
   };
 
   // True if any node may answer `operation`, given the routing options.
   bool AnyNodeMayServe(const Operation& operation) const;
   // Returns the node for the first attempt of `operation`. Here and below,
   // `now` is the client's monotonic clock.
-  NodeId First(const Operation& operation, Nanos now);
+  NodeId FirstTarget(const Operation& operation, Nanos now);
   // Returns the search of an operation whose first attempt goes to `first`. If
   // an operation gave up its search for the leader, the next one continues it.
   // Otherwise two stale nodes would trap a client that makes few attempts.
-  Search BeginSearch(const Operation& operation, NodeId first) const;
-  void OnGaveUp(const Operation& operation, const Search& search);
+  NodeSearch BeginSearch(const Operation& operation, NodeId first) const;
+  void OnGaveUp(const Operation& operation, const NodeSearch& search);
   // A read that any node may answer has failed, because `node` refused its last
   // attempt. The node may have halted or left the group, so it is avoided for a
   // while. Otherwise a client without retries would fail there for ever.
   void OnReadFailed(NodeId node, Nanos now) { AvoidNode(node, now); }
   // Returns the node for the next attempt, after `failed` refused or did not
   // respond. `hint` is the node that `failed` named as leader; 0 if none.
-  NodeId Next(const Operation& operation, NodeId failed, NodeId hint, Nanos now,
-              Search* search);
+  NodeId NextTarget(const Operation& operation, NodeId failed, NodeId hint,
+                    Nanos now, NodeSearch* search);
   // An attempt that was sent to `node` at the time `sent` has timed out. That
   // may be a lost message, so hints to the node still count. If an attempt that
   // was sent after this timeout fails too, they are ignored until
@@ -62,33 +63,33 @@ class Router {
   void OnWriteTimedOut(NodeId node, Nanos waited, Nanos now);
   void OnMessageFrom(NodeId node);
   // True after OnAttemptTimeout, until OnMessageFrom.
-  bool IsSilent(NodeId node) const { return silent_.contains(node); }
+  bool IsSilent(NodeId node) const { return silent_nodes_.contains(node); }
   // Call when `node` has executed `operation`.
   void OnExecutedBy(const Operation& operation, NodeId node);
   // Call after a change of options.nodes.
   void OnNodesChanged();
 
  private:
-  // A coordinator that failed an operation is avoided for the time `span`,
-  // which ends at `until`. Each new failure doubles `span`, up to a limit, so a
-  // dead node gets few attempts. A successful response removes the entry. In
-  // models with a leader, a replica is avoided only if a read failed there;
+  // A coordinator that failed an operation is avoided for the time `backoff`,
+  // which ends at `until`. Each new failure doubles `backoff`, up to a limit,
+  // so a dead node gets few attempts. A successful response removes the entry.
+  // In models with a leader, a replica is avoided only if a read failed there;
   // after a timeout, only until its next message.
   struct AvoidedNode {
     Nanos until = 0;
-    Nanos span = 0;
+    Nanos backoff = 0;
   };
 
-  struct Silence {
-    Nanos since = 0;  // the first timeout
-    bool repeated = false;
+  struct SilentNode {
+    Nanos first_timeout_at = 0;  // the first timeout
+    bool timed_out_again = false;
   };
 
   // Returns the member that has the best guess of the node for `operation`.
   NodeId& PreferredNode(const Operation& operation);
   // Call when `node` has executed `operation`, or was named as the one to ask.
   void Prefer(const Operation& operation, NodeId node);
-  NodeId After(NodeId node) const;
+  NodeId NextInRing(NodeId node) const;
   void AvoidNode(NodeId node, Nanos now);
   bool IsAvoided(NodeId node, Nanos now) const;
   // Returns the first node that is not avoided, starting at `node` and going
@@ -104,14 +105,14 @@ class Router {
   // reverse. A hint, or a success at another node than the last, changes both.
   NodeId leader_;
   NodeId read_leader_;
-  NodeId last_server_ = kNoNode;
-  NodeId reader_;  // probable lease reader for LeaseReader::kOneReplica
-  NodeId home_;    // preferred node if any node may answer; never 0
+  NodeId last_executing_node_ = kNoNode;
+  NodeId lease_reader_;  // probable lease reader for LeaseReader::kOneReplica
+  NodeId home_node_;     // preferred node if any node may answer; never 0
   // See BeginSearch. Only a search that has followed a hint is worth keeping.
-  Search abandoned_search_;
+  NodeSearch abandoned_search_;
   // Nodes that did not answer an attempt and have sent nothing since.
-  std::map<NodeId, Silence> silent_;
-  std::map<NodeId, AvoidedNode> avoided_;
+  std::map<NodeId, SilentNode> silent_nodes_;
+  std::map<NodeId, AvoidedNode> avoided_nodes_;
 };
 
 }  // namespace wringer::client

@@ -11,9 +11,9 @@ namespace wringer::client {
 namespace {
 
 // Cookies of the timers.
-constexpr std::uint64_t kRefused = 0;
-constexpr std::uint64_t kMembers = 1;
-constexpr std::uint64_t kSilentGroups = 2;
+constexpr std::uint64_t kRetryRefusedTimer = 0;
+constexpr std::uint64_t kRefreshMembersTimer = 1;
+constexpr std::uint64_t kSilentGroupsTimer = 2;
 
 constexpr Nanos kSilentGroupTimeout = 1 * kSecond;
 
@@ -35,7 +35,7 @@ ShardedClient::ShardedClient(const ShardedOptions& options, env::Env* env,
     clients_.emplace(group.group, std::make_unique<Client>(own, env, answers));
   }
   own.group = kClusterGroup;
-  own.nodes = options.directory;
+  own.nodes = options.directory_nodes;
   directory_ = std::make_unique<DirectoryClient>(own, options.initial_shards,
                                                  options.next_op, env);
 }
@@ -49,13 +49,14 @@ void ShardedClient::Start() {
 }
 
 void ShardedClient::RefreshMembers() {
-  env_->fibers->ArmTimer(options_.refresh_interval, this, kMembers);
+  env_->fibers->ArmTimer(options_.refresh_interval, this, kRefreshMembersTimer);
   directory_->Refresh(/*called=*/0,
-                      [this](const absl::Status&) { AdoptMembers(); });
+                      [this](const absl::Status&) { ApplyDirectoryMembers(); });
 }
 
-void ShardedClient::AdoptMembers() {
-  for (const shard::GroupMembers& row : directory_->known().groups()) {
+void ShardedClient::ApplyDirectoryMembers() {
+  for (const shard::GroupMembers& row :
+       directory_->cached_directory().groups()) {
     const auto lane = clients_.find(row.group);
     if (lane != clients_.end()) lane->second->SetNodes(row.AllNodes());
   }
@@ -95,7 +96,7 @@ void CoverAllShards(const shard::Table& table, GroupId group,
   }
   for (const shard::Row& row : table.rows()) {
     if (row.group != group) continue;
-    operation->since = std::max(operation->since, row.since);
+    operation->owned_since = std::max(operation->owned_since, row.since_epoch);
   }
 }
 
@@ -110,8 +111,8 @@ void ShardedClient::Submit(Operation operation) {
 void ShardedClient::Route(Operation operation) {
   operation.epoch = Table().epoch();
   const shard::Row& row = Table().Find(operation.key);
-  operation.since = row.since;
-  if (operation.several_keys) CoverAllShards(Table(), row.group, &operation);
+  operation.owned_since = row.since_epoch;
+  if (operation.is_multi_key) CoverAllShards(Table(), row.group, &operation);
   Send(row.group, std::move(operation));
 }
 
@@ -119,8 +120,8 @@ void ShardedClient::Send(GroupId group, Operation operation) {
   if (sharded()) {
     Nanos& since = awaited_since_[group];
     if (since == 0) since = env_->clock->Monotonic();
-    if (!std::exchange(watching_, true)) {
-      env_->fibers->ArmTimer(kSilentGroupTimeout, this, kSilentGroups);
+    if (!std::exchange(silence_timer_armed_, true)) {
+      env_->fibers->ArmTimer(kSilentGroupTimeout, this, kSilentGroupsTimer);
     }
   }
   ClientOf(group).Submit(std::move(operation));
@@ -129,21 +130,21 @@ void ShardedClient::Send(GroupId group, Operation operation) {
 void ShardedClient::CheckSilentGroups() {
   const Nanos now = env_->clock->Monotonic();
   std::vector<GroupId> silent;
-  watching_ = false;
+  silence_timer_armed_ = false;
   for (auto& [group, since] : awaited_since_) {
     if (since != 0 && now - since >= kSilentGroupTimeout) {
       silent.push_back(group);
       since = 0;
     }
-    watching_ |= since != 0;
+    silence_timer_armed_ |= since != 0;
   }
-  if (watching_)
-    env_->fibers->ArmTimer(kSilentGroupTimeout, this, kSilentGroups);
+  if (silence_timer_armed_)
+    env_->fibers->ArmTimer(kSilentGroupTimeout, this, kSilentGroupsTimer);
   if (silent.empty()) return;
   directory_->Refresh(/*called=*/0, [this, silent](const absl::Status&) {
     for (const GroupId group : silent) {
       ClientOf(group).CancelMoved([&](const Operation& operation) {
-        return !operation.to_group &&
+        return !operation.addressed_to_group &&
                Table().Find(operation.key).group != group;
       });
     }
@@ -156,7 +157,7 @@ void ShardedClient::DeliverCompletion(Completion& completion) {
 }
 
 void ShardedClient::SubmitTo(GroupId group, Operation operation) {
-  operation.to_group = true;
+  operation.addressed_to_group = true;
   CoverAllShards(Table(), group, &operation);
   Send(group, std::move(operation));
 }
@@ -180,7 +181,7 @@ void ShardedClient::OnCompleted(Completion& completion) {
     awaited_since_[completion.group] = 0;
   const bool elsewhere = completion.op_outcome == OpOutcome::kFailed &&
                          completion.reason == wire::Outcome::kWrongShard;
-  if (completion.operation.to_group) {
+  if (completion.operation.addressed_to_group) {
     if (elsewhere) {
       directory_->Refresh(/*called=*/0, [this](const absl::Status&) {
         directory_->DropNewerTable();
@@ -191,46 +192,47 @@ void ShardedClient::OnCompleted(Completion& completion) {
   // Copy `since`, the epoch in which the group got the key, into the reply. It
   // is correct if the operation was executed: a group that got the key in a
   // later epoch would have refused the operation.
-  completion.reply.since = completion.operation.since;
+  completion.reply.owned_since_epoch = completion.operation.owned_since;
   if (!elsewhere) return DeliverCompletion(completion);
-  refused_.push_back(std::move(completion));
+  misrouted_ops_.push_back(std::move(completion));
   RefreshAndRetry();
 }
 
 void ShardedClient::RefreshAndRetry() {
-  if (refreshing_ || refused_.empty()) return;
+  if (refreshing_ || misrouted_ops_.empty()) return;
   refreshing_ = true;
-  env_->fibers->ArmTimer(PauseForMove(refused_.front().attempts), this,
-                         kRefused);
+  env_->fibers->ArmTimer(PauseForMove(misrouted_ops_.front().attempts), this,
+                         kRetryRefusedTimer);
 }
 
 void ShardedClient::OnTimer(std::uint64_t cookie) {
-  if (cookie == kMembers) return RefreshMembers();
-  if (cookie == kSilentGroups) return CheckSilentGroups();
-  directory_->Refresh(refused_.front().called, [this](const absl::Status&) {
-    refreshing_ = false;
-    directory_->DropNewerTable();
-    ResendRefused();
-  });
+  if (cookie == kRefreshMembersTimer) return RefreshMembers();
+  if (cookie == kSilentGroupsTimer) return CheckSilentGroups();
+  directory_->Refresh(misrouted_ops_.front().submitted_at,
+                      [this](const absl::Status&) {
+                        refreshing_ = false;
+                        directory_->DropNewerTable();
+                        ResendRefused();
+                      });
 }
 
 void ShardedClient::ResendRefused() {
   const Nanos now = env_->clock->Monotonic();
-  for (Completion& refused : std::exchange(refused_, {})) {
+  for (Completion& refused : std::exchange(misrouted_ops_, {})) {
     // Return an operation on several keys to the caller, because its keys may
     // now be in different groups. This is possible even if the table's epoch is
     // unchanged: a move with a lower epoch may end after one with a higher
     // epoch.
-    const bool may_be_divided = refused.operation.several_keys;
+    const bool may_be_divided = refused.operation.is_multi_key;
     if (may_be_divided || now + PauseForMove(refused.attempts) >=
-                              refused.called + options_.client.deadline) {
-      refused.returned = now;
+                              refused.submitted_at + options_.client.deadline) {
+      refused.completed_at = now;
       DeliverCompletion(refused);
       continue;
     }
     WR_MARK(kClientRoutedAgain);
     Operation again = std::move(refused.operation);
-    again.called = refused.called;
+    again.submitted_at = refused.submitted_at;
     again.refused_attempts = refused.attempts;
     Route(std::move(again));
   }

@@ -5,7 +5,7 @@
 // table. If that group does not own the key (any more), it answers kWrongShard
 // and will never execute the operation. Then this client reads the newest table
 // from the directory in group 1 and tries again until the operation's deadline
-// (but see Operation::several_keys and SubmitTo). While a range moves, which
+// (but see Operation::is_multi_key and SubmitTo). While a range moves, which
 // takes milliseconds, no group accepts its keys. If group 1 is down, all
 // clients go on with the tables that they have. If the members of groups can
 // change, the directory also lists them.
@@ -41,10 +41,10 @@ struct ShardedOptions {
   ClientOptions client;  // for all groups; `group` and `nodes` are replaced
   // If empty, the data is not sharded, and `client` names the nodes.
   std::vector<GroupNodes> groups;
-  std::vector<NodeId> directory;  // the replicas of group 1, ascending
-  shard::Table initial_shards;    // the initial shard table
+  std::vector<NodeId> directory_nodes;  // the replicas of group 1, ascending
+  shard::Table initial_shards;          // the initial shard table
   // For clients that change the directory (DirectoryClient).
-  DirectoryClient::NextOp next_op;
+  DirectoryClient::OpIdGenerator next_op;
   // How often the client reads the directory again, because the members of the
   // groups may change; 0: they never change.
   Nanos refresh_interval = 0;
@@ -101,7 +101,7 @@ class ShardedClient final : public env::MessageReceiver,
   // Reads the directory periodically, every options_.refresh_interval.
   void RefreshMembers();
   // Gives each group's client the members that the directory lists.
-  void AdoptMembers();
+  void ApplyDirectoryMembers();
 
   const ShardedOptions options_;
   env::Env* const env_;
@@ -109,12 +109,12 @@ class ShardedClient final : public env::MessageReceiver,
   std::map<GroupId, std::unique_ptr<Client>> clients_;
   std::unique_ptr<DirectoryClient> directory_;
   // Operations refused by a group that does not own their key, oldest first.
-  std::vector<Completion> refused_;
+  std::vector<Completion> misrouted_ops_;
   bool refreshing_ = false;
   // For each group: since when the client has waited for a successful response;
   // 0: it does not wait.
   std::map<GroupId, Nanos> awaited_since_;
-  bool watching_ = false;  // the timer for CheckSilentGroups is set
+  bool silence_timer_armed_ = false;  // the timer for CheckSilentGroups is set
 };
 
 }  // namespace wringer::client

@@ -47,8 +47,8 @@ TxnClient::TxnClient(const TxnOptions& options, env::Env* env,
     : options_(options),
       env_(env),
       groups_(groups),
-      backoff_random_(env->Stream(Purpose("client.txn"))),
-      last_txn_(options.first_txn) {}
+      backoff_random_(env->Stream(PurposeId("client.txn"))),
+      last_txn_(options.txn_id_base) {}
 
 TxnClient::~TxnClient() {
   for (const auto& [id, run] : runs_) {
@@ -60,13 +60,13 @@ TxnClient::~TxnClient() {
 void TxnClient::Execute(OpId op, txn::Batch batch, Done done,
                         std::optional<wire::WriteLevel> level) {
   WR_CHECK(!batch.expects.empty() || !batch.ops.empty());
-  const std::uint64_t id = ++last_run_;
+  const std::uint64_t id = ++last_run_id_;
   RunningTxn& run = runs_[id];
   run.op = op;
   run.batch = std::move(batch);
   run.level = level;
   run.done = std::move(done);
-  run.began = env_->clock->Monotonic();
+  run.started_at = env_->clock->Monotonic();
   run.locks = NewLocks(op);
   Begin(id, run);
 }
@@ -74,20 +74,20 @@ void TxnClient::Execute(OpId op, txn::Batch batch, Done done,
 void TxnClient::ExecuteOnce(txn::Batch batch, const TxnLocks& locks,
                             Done done) {
   WR_CHECK(!batch.expects.empty() || !batch.ops.empty());
-  const std::uint64_t id = ++last_run_;
+  const std::uint64_t id = ++last_run_id_;
   RunningTxn& run = runs_[id];
   run.op = locks.age.op;
   run.batch = std::move(batch);
   run.done = std::move(done);
-  run.began = env_->clock->Monotonic();
+  run.started_at = env_->clock->Monotonic();
   run.locks.txn = locks.txn;
-  run.once = true;
+  run.single_attempt = true;
   Begin(id, run);
 }
 
-void TxnClient::End(OpId txn, const std::vector<GroupId>& groups,
-                    bool committed, absl::AnyInvocable<void()> done) {
-  const std::uint64_t id = ++last_run_;
+void TxnClient::ResolveOrphan(OpId txn, const std::vector<GroupId>& groups,
+                              bool committed, absl::AnyInvocable<void()> done) {
+  const std::uint64_t id = ++last_run_id_;
   RunningTxn& run = runs_[id];
   run.op = txn;
   run.ended = std::move(done);
@@ -99,7 +99,7 @@ void TxnClient::End(OpId txn, const std::vector<GroupId>& groups,
 // ---- locks ----
 
 TxnLocks TxnClient::NewLocks(OpId op) const {
-  return {.age = {.began = env_->clock->Wall(), .op = op}};
+  return {.age = {.start_time = env_->clock->Wall(), .op = op}};
 }
 
 // No lock tells when a moving shard has arrived, so such a restart pauses. So
@@ -116,21 +116,21 @@ Nanos TxnClient::Restart(TxnLocks& locks, std::uint32_t attempts,
 Operation TxnClient::LockOperation(LockRequest::Kind kind, TxnLocks& locks,
                                    GroupId group,
                                    std::vector<std::string> keys) {
-  locks.asked[group] = keys.front();
+  locks.key_by_asked_group[group] = keys.front();
   txn::MultiRead read{.keys = std::move(keys)};
   txn::EncodeLockRequest({.kind = kind, .age = locks.age, .txn = locks.txn},
                          &read.begin);
   Operation operation =
       ReadOperation(locks.txn, read, {wire::ReadLevelKind::kStrong, 0});
   operation.urgent = true;
-  operation.queues = kind != LockRequest::Kind::kUnlock;
+  operation.may_wait_for_locks = kind != LockRequest::Kind::kUnlock;
   return operation;
 }
 
 // A group in which the transaction has committed has released its locks.
 void TxnClient::Unlock(TxnLocks locks, std::size_t groups) {
-  if (groups >= locks.asked.size()) return;
-  for (const auto& [group, key] : std::exchange(locks.asked, {})) {
+  if (groups >= locks.key_by_asked_group.size()) return;
+  for (const auto& [group, key] : std::exchange(locks.key_by_asked_group, {})) {
     Submit(/*run=*/0, group,
            LockOperation(LockRequest::Kind::kUnlock, locks, group, {key}));
   }
@@ -139,14 +139,14 @@ void TxnClient::Unlock(TxnLocks locks, std::size_t groups) {
 void TxnClient::Lock(std::uint64_t id, RunningTxn& run) {
   const Coordinator::Parts parts = SplitByGroup(run);
   if (parts.size() == 1) return Begin(id, run);
-  run.locking = parts.size();
+  run.pending_lock_requests = parts.size();
   for (const auto& [group, part] : parts) {
     std::vector<std::string> keys;
     for (const txn::Expect& expect : part.expects) keys.push_back(expect.key);
     for (const txn::Op& op : part.ops) keys.push_back(op.key);
     Operation operation = LockOperation(LockRequest::Kind::kLock, run.locks,
                                         group, std::move(keys));
-    operation.called = run.began;
+    operation.submitted_at = run.started_at;
     Submit(id, group, std::move(operation));
   }
 }
@@ -159,7 +159,7 @@ void TxnClient::OnLocked(std::uint64_t id, RunningTxn& run,
     run.lock_failed = true;
     run.result.reason = completion.reason;
   }
-  if (--run.locking > 0) return;
+  if (--run.pending_lock_requests > 0) return;
   if (!run.lock_failed) return Begin(id, run);
   NotifyCaller(run, OpOutcome::kFailed);
   runs_.erase(id);
@@ -174,16 +174,16 @@ Coordinator::Parts TxnClient::SplitByGroup(RunningTxn& run) const {
     *key = shard::RoutingKey(table.placement(), *key);
     return table.Find(*key).group;
   };
-  run.expects.clear();
-  run.ops.clear();
+  run.expect_positions.clear();
+  run.op_positions.clear();
   for (txn::Expect expect : run.batch.expects) {
     const GroupId group = place(&expect.key);
-    run.expects.push_back({group, parts[group].expects.size()});
+    run.expect_positions.push_back({group, parts[group].expects.size()});
     parts[group].expects.push_back(std::move(expect));
   }
   for (txn::Op op : run.batch.ops) {
     const GroupId group = place(&op.key);
-    run.ops.push_back({group, parts[group].ops.size()});
+    run.op_positions.push_back({group, parts[group].ops.size()});
     parts[group].ops.push_back(std::move(op));
   }
   return parts;
@@ -192,7 +192,7 @@ Coordinator::Parts TxnClient::SplitByGroup(RunningTxn& run) const {
 void TxnClient::Begin(std::uint64_t id, RunningTxn& run) {
   ++run.result.attempts;
   Coordinator::Parts parts = SplitByGroup(run);
-  run.result.groups = static_cast<std::uint32_t>(parts.size());
+  run.result.group_count = static_cast<std::uint32_t>(parts.size());
   if (parts.size() == 1) {
     return SendBatch(id, parts.begin()->first, parts.begin()->second);
   }
@@ -206,7 +206,7 @@ void TxnClient::SendBatch(std::uint64_t id, GroupId group,
   RunningTxn& run = runs_.at(id);
   Operation operation =
       BatchOperation(run.op, batch, run.level.value_or(options_.write_level));
-  operation.called = run.began;
+  operation.submitted_at = run.started_at;
   operation.urgent = run.locks.txn != OpId{};  // others may wait for its locks
   Submit(id, group, std::move(operation));
 }
@@ -218,7 +218,7 @@ void TxnClient::SendSteps(std::uint64_t id, RunningTxn& run) {
     const std::vector<txn::Op>& ops = request.step.part.ops;
     if (std::any_of(ops.begin(), ops.end(), txn::NeedsTime)) operation.time = 0;
     if (request.step.kind == txn::Step::Kind::kPrepare) {
-      operation.called = run.began;
+      operation.submitted_at = run.started_at;
       operation.urgent = run.locks.txn != OpId{};  // as in SendBatch
       if (run.level) operation.write_level = *run.level;
     }
@@ -228,8 +228,8 @@ void TxnClient::SendSteps(std::uint64_t id, RunningTxn& run) {
 
 void TxnClient::Submit(std::uint64_t run, GroupId group, Operation operation) {
   operation.epoch = groups_->Table().epoch();
-  operation.cookie = ++last_sent_;
-  sent_[last_sent_] = {run, group};
+  operation.cookie = ++last_cookie_;
+  sent_requests_[last_cookie_] = {run, group};
   groups_->SubmitTo(group, std::move(operation));
 }
 
@@ -237,17 +237,17 @@ void TxnClient::Submit(std::uint64_t run, GroupId group, Operation operation) {
 
 bool TxnClient::HandleCompletion(const Completion& completion) {
   const OpKind kind = completion.operation.kind;
-  if (!completion.operation.to_group) return false;
+  if (!completion.operation.addressed_to_group) return false;
   if (kind == OpKind::kRead) {
     const auto lock = txn::FindLockRequest(completion.operation.value);
     if (!lock || lock->kind == LockRequest::Kind::kLockAndRead) return false;
   } else if (kind != OpKind::kTxn && kind != OpKind::kBatch) {
     return false;
   }
-  const auto sent = sent_.find(completion.operation.cookie);
-  if (sent == sent_.end()) return true;
+  const auto sent = sent_requests_.find(completion.operation.cookie);
+  if (sent == sent_requests_.end()) return true;
   const auto [id, group] = sent->second;
-  sent_.erase(sent);
+  sent_requests_.erase(sent);
   const auto run = runs_.find(id);
   if (run == runs_.end()) return true;  // it was "forget" or "unlock"
   if (completion.node != kNoNode) run->second.result.node = completion.node;
@@ -330,24 +330,24 @@ void TxnClient::FinishOrRetry(std::uint64_t id, RunningTxn& run) {
     case Coordinator::Outcome::kAborted:
       break;
   }
-  switch (run.coordinator->reason()) {
-    case Coordinator::Reason::kLocked:
+  switch (run.coordinator->abort_reason()) {
+    case Coordinator::AbortReason::kLocked:
       WR_MARK(kTxnConflict);
       return RestartTransaction(id, run, Outcome::kLocked);
-    case Coordinator::Reason::kRefused:
+    case Coordinator::AbortReason::kRefused:
       if (run.result.reason == Outcome::kWrongShard) {
         return RestartTransaction(id, run, Outcome::kWrongShard);
       }
       return NotifyCaller(run, OpOutcome::kFailed);
-    case Coordinator::Reason::kNo:
-    case Coordinator::Reason::kNone:
+    case Coordinator::AbortReason::kVotedNo:
+    case Coordinator::AbortReason::kNone:
       break;
   }
   CollectResults(run);
   // If no expectation failed, a group's leader has aborted the transaction, so
   // try again. The leader believed that this client was dead, or others
   // wait for one of the keys (engine/replica/lock_waiters.h).
-  if (!run.result.batch.failed)
+  if (!run.result.batch.failed_expect_index)
     return RestartTransaction(id, run, Outcome::kUnavailable);
   NotifyCaller(run, OpOutcome::kOk);
 }
@@ -357,18 +357,19 @@ void TxnClient::CollectResults(RunningTxn& run) const {
   const auto& results = run.coordinator->results();
   txn::BatchResult& all = run.result.batch;
   all = {};
-  for (std::size_t i = 0; i < run.expects.size(); ++i) {
-    const auto part = results.find(run.expects[i].group);
-    if (part != results.end() && part->second.failed == run.expects[i].at) {
-      all.failed = i;
+  for (std::size_t i = 0; i < run.expect_positions.size(); ++i) {
+    const auto part = results.find(run.expect_positions[i].group);
+    if (part != results.end() && part->second.failed_expect_index ==
+                                     run.expect_positions[i].index_in_part) {
+      all.failed_expect_index = i;
       return;
     }
   }
-  for (const PartPosition& place : run.ops) {
+  for (const PartPosition& place : run.op_positions) {
     const auto part = results.find(place.group);
-    const bool known =
-        part != results.end() && place.at < part->second.results.size();
-    all.results.push_back(known ? part->second.results[place.at]
+    const bool known = part != results.end() &&
+                       place.index_in_part < part->second.results.size();
+    all.results.push_back(known ? part->second.results[place.index_in_part]
                                 : txn::OpResult());
   }
 }
@@ -377,8 +378,8 @@ void TxnClient::NotifyCaller(RunningTxn& run, OpOutcome op_outcome) {
   run.result.op_outcome = op_outcome;
   if (op_outcome == OpOutcome::kOk) run.result.reason = Outcome::kOk;
   const bool committed =
-      op_outcome == OpOutcome::kOk && !run.result.batch.failed;
-  Unlock(std::exchange(run.locks, {}), committed ? run.result.groups : 0);
+      op_outcome == OpOutcome::kOk && !run.result.batch.failed_expect_index;
+  Unlock(std::exchange(run.locks, {}), committed ? run.result.group_count : 0);
   Done done = std::exchange(run.done, {});
   if (done) done(run.result);
 }
@@ -387,13 +388,14 @@ void TxnClient::NotifyCaller(RunningTxn& run, OpOutcome op_outcome) {
 // the aborted attempt stays under `id` until all groups know of the abort.
 void TxnClient::RestartTransaction(std::uint64_t id, RunningTxn& run,
                                    Outcome reason) {
-  const Nanos left = run.began + options_.deadline - env_->clock->Monotonic();
+  const Nanos left =
+      run.started_at + options_.deadline - env_->clock->Monotonic();
   const Nanos pause =
-      run.once ? 0 : Restart(run.locks, run.result.attempts, reason);
+      run.single_attempt ? 0 : Restart(run.locks, run.result.attempts, reason);
   run.result.reason = reason;
   const bool over = run.coordinator == nullptr;
-  if (run.once || left <= pause) {
-    run.result.may_restart = run.once;
+  if (run.single_attempt || left <= pause) {
+    run.result.may_restart = run.single_attempt;
     NotifyCaller(run, OpOutcome::kFailed);
     if (over) runs_.erase(id);
     return;
@@ -402,12 +404,12 @@ void TxnClient::RestartTransaction(std::uint64_t id, RunningTxn& run,
                   .batch = std::move(run.batch),
                   .level = run.level,
                   .done = std::exchange(run.done, {}),
-                  .began = run.began,
+                  .started_at = run.started_at,
                   .result = run.result,
                   .locks = std::move(run.locks),
                   .restart_pending = true};
   if (over) runs_.erase(id);
-  const std::uint64_t next_id = ++last_run_;
+  const std::uint64_t next_id = ++last_run_id_;
   next.timer = env_->fibers->ArmTimer(pause, this, next_id);
   runs_.emplace(next_id, std::move(next));
 }

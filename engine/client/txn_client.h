@@ -46,19 +46,19 @@ struct TxnOptions {
   wire::WriteLevel vote_level;
   Nanos deadline = 3 * kSecond;
   // Transactions get the numbers after this one. No other client may use them.
-  OpId first_txn;
+  OpId txn_id_base;
 };
 
 struct TxnResult {
   // kOk: executed, or refused because an expectation does not hold.
   OpOutcome op_outcome = OpOutcome::kUnknown;
-  wire::Outcome reason = wire::Outcome::kOk;  // why the fate is not kOk
+  wire::Outcome reason = wire::Outcome::kOk;  // why op_outcome is not kOk
   // The result, as if all keys were in one group.
   txn::BatchResult batch{};
-  std::uint32_t groups = 0;    // number of groups that took part
-  std::uint32_t attempts = 0;  // number of times it was started
-  NodeId node{};               // node that answered last; 0 if none did
-  bool may_restart = false;    // ExecuteOnce: another attempt may succeed
+  std::uint32_t group_count = 0;  // number of groups that took part
+  std::uint32_t attempts = 0;     // number of times it was started
+  NodeId node{};                  // node that answered last; 0 if none did
+  bool may_restart = false;       // ExecuteOnce: another attempt may succeed
 };
 
 // A transaction's place in the queues for locks, through all its attempts.
@@ -66,7 +66,7 @@ struct TxnLocks {
   txn::Age age{};
   OpId txn{};  // the number of the current attempt; 0 in the first one
   // The groups that were asked for locks, each with one of its keys.
-  std::map<GroupId, std::string> asked{};
+  std::map<GroupId, std::string> key_by_asked_group{};
 };
 
 class TxnClient final : private env::TimerTarget {
@@ -101,8 +101,8 @@ class TxnClient final : private env::TimerTarget {
   // Ends a transaction whose coordinator seems to be gone, and calls `done`
   // when all its groups know the outcome. `committed`: the transaction is known
   // to be committed.
-  void End(OpId txn, const std::vector<GroupId>& groups, bool committed,
-           absl::AnyInvocable<void()> done);
+  void ResolveOrphan(OpId txn, const std::vector<GroupId>& groups,
+                     bool committed, absl::AnyInvocable<void()> done);
   // Tells `group`, after a short delay, that it may delete its record of `txn`.
   void Forget(GroupId group, OpId txn);
 
@@ -113,12 +113,12 @@ class TxnClient final : private env::TimerTarget {
 
   // Number of transactions that are undecided, or whose decision has not yet
   // reached all their groups.
-  std::size_t open() const { return runs_.size(); }
+  std::size_t open_transactions() const { return runs_.size(); }
 
  private:
   struct PartPosition {
     GroupId group;
-    std::size_t at = 0;  // position in the part of that group
+    std::size_t index_in_part = 0;  // position in the part of that group
   };
   struct RunningTxn {
     OpId op;
@@ -126,15 +126,16 @@ class TxnClient final : private env::TimerTarget {
     std::optional<wire::WriteLevel> level{};
     Done done{};  // empty once the caller has its response
     absl::AnyInvocable<void()> ended{};
-    Nanos began = 0;
+    Nanos started_at = 0;
     TxnResult result{};
     TxnLocks locks{};
-    bool once = false;        // see ExecuteOnce
-    std::size_t locking = 0;  // groups that have not answered a lock request
+    bool single_attempt = false;  // see ExecuteOnce
+    // Groups that have not answered a lock request.
+    std::size_t pending_lock_requests = 0;
     bool lock_failed = false;
     // Where the expectations and operations of `batch` were sent.
-    std::vector<PartPosition> expects{};
-    std::vector<PartPosition> ops{};
+    std::vector<PartPosition> expect_positions{};
+    std::vector<PartPosition> op_positions{};
     // Null if one group has all keys.
     std::unique_ptr<txn::Coordinator> coordinator{};
     env::TimerId timer{};
@@ -142,8 +143,8 @@ class TxnClient final : private env::TimerTarget {
     std::uint32_t timeouts = 0;    // how often requests got no response
   };
   using RunningTxns = std::map<std::uint64_t, RunningTxn>;
-  struct Sent {
-    std::uint64_t run = 0;
+  struct SentRequest {
+    std::uint64_t run_id = 0;
     GroupId group;
   };
 
@@ -172,10 +173,10 @@ class TxnClient final : private env::TimerTarget {
   GroupAccess* const groups_;
   RandomStream backoff_random_;
   OpId last_txn_;
-  std::uint64_t last_run_ = 0;
-  std::uint64_t last_sent_ = 0;
+  std::uint64_t last_run_id_ = 0;
+  std::uint64_t last_cookie_ = 0;
   RunningTxns runs_;
-  std::map<std::uint64_t, Sent> sent_;  // by cookie
+  std::map<std::uint64_t, SentRequest> sent_requests_;  // by cookie
   // Transactions that groups may forget. One message names many of them.
   std::map<GroupId, std::vector<OpId>> pending_forgets_;
   env::TimerId forget_timer_;

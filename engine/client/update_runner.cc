@@ -31,12 +31,12 @@ UpdateRunner::~UpdateRunner() {
   }
 }
 
-void UpdateRunner::Run(OpId op, std::vector<std::string> keys, Decide decide,
-                       Done done) {
+void UpdateRunner::Run(OpId op, std::vector<std::string> keys,
+                       ComputeWritesFn decide, Done done) {
   const bool any_replica = options_.isolation == Isolation::kReadCommitted;
   Begin({.op = op,
          .keys = std::move(keys),
-         .decide = std::move(decide),
+         .compute_writes = std::move(decide),
          .done = std::move(done),
          .isolation = options_.isolation,
          .level = any_replica ? wire::ReadLevel{ReadLevelKind::kLocal, 0}
@@ -49,7 +49,7 @@ void UpdateRunner::Read(OpId op, std::vector<std::string> keys,
   const bool strong = level.kind == ReadLevelKind::kStrong;
   Begin({.op = op,
          .keys = std::move(keys),
-         .decide = [](const auto&) { return std::vector<txn::Op>(); },
+         .compute_writes = [](const auto&) { return std::vector<txn::Op>(); },
          .done = std::move(done),
          .isolation =
              strong ? Isolation::kSerializable : Isolation::kReadCommitted,
@@ -58,11 +58,11 @@ void UpdateRunner::Read(OpId op, std::vector<std::string> keys,
 
 void UpdateRunner::Begin(Update begun) {
   WR_CHECK(!begun.keys.empty());
-  begun.began = env_->clock->Monotonic();
+  begun.started_at = env_->clock->Monotonic();
   begun.result.attempts = 1;
   begun.locks = transactions_.NewLocks(begun.op);
-  updates_.emplace(++last_, std::move(begun));
-  ReadKeys(last_);
+  updates_.emplace(++last_update_id_, std::move(begun));
+  ReadKeys(last_update_id_);
 }
 
 // ---- reading ----
@@ -81,14 +81,14 @@ void UpdateRunner::ReadKeys(std::uint64_t id) {
     part.read.keys.push_back(std::move(key));
     part.keys.push_back(i);
   }
-  update.result.read.assign(update.keys.size(), {});
-  update.result.groups = static_cast<std::uint32_t>(parts.size());
-  update.unread = parts.size();
-  update.failed = false;
+  update.result.read_versions.assign(update.keys.size(), {});
+  update.result.group_count = static_cast<std::uint32_t>(parts.size());
+  update.missing_responses = parts.size();
+  update.read_failed = false;
   const wire::ReadLevel level = update.level;
   const ShardEpoch epoch = table.epoch();
   const OpId op = update.op;
-  const Nanos began = update.began;
+  const Nanos began = update.started_at;
   const bool locks = update.may_lock && update.result.attempts > 1;
   for (auto& [group, part] : parts) {
     Operation operation =
@@ -97,7 +97,7 @@ void UpdateRunner::ReadKeys(std::uint64_t id) {
                                          std::move(part.read.keys))
               : ReadOperation(op, part.read, level);
     operation.op = op;
-    operation.called = began;
+    operation.submitted_at = began;
     operation.epoch = epoch;
     operation.cookie = ++last_read_id_;
     pending_reads_[last_read_id_] = {id, std::move(part.keys)};
@@ -108,7 +108,8 @@ void UpdateRunner::ReadKeys(std::uint64_t id) {
 bool UpdateRunner::HandleCompletion(const Completion& completion) {
   const Operation& operation = completion.operation;
   if (transactions_.HandleCompletion(completion)) return true;
-  if (!operation.to_group || operation.kind != OpKind::kRead) return false;
+  if (!operation.addressed_to_group || operation.kind != OpKind::kRead)
+    return false;
   const auto asked = pending_reads_.find(operation.cookie);
   if (asked == pending_reads_.end()) return true;
   const PendingRead one = std::move(asked->second);
@@ -119,8 +120,8 @@ bool UpdateRunner::HandleCompletion(const Completion& completion) {
 
 void UpdateRunner::OnRead(const PendingRead& asked,
                           const Completion& completion) {
-  Update& update = updates_.at(asked.update);
-  --update.unread;
+  Update& update = updates_.at(asked.update_id);
+  --update.missing_responses;
   if (completion.node != kNoNode) update.result.node = completion.node;
   txn::MultiReadResult items;
   if (completion.op_outcome == OpOutcome::kOk) {
@@ -129,36 +130,38 @@ void UpdateRunner::OnRead(const PendingRead& asked,
   }
   // A response that lacks keys because it was too large also counts as a
   // failure.
-  if (items.items.size() != asked.keys.size()) {
-    update.failed = true;
+  if (items.items.size() != asked.key_indexes.size()) {
+    update.read_failed = true;
     update.result.reason = completion.reason;
   } else {
-    for (std::size_t i = 0; i < asked.keys.size(); ++i) {
-      update.result.read[asked.keys[i]] = VersionOf(std::move(items.items[i]));
+    for (std::size_t i = 0; i < asked.key_indexes.size(); ++i) {
+      update.result.read_versions[asked.key_indexes[i]] =
+          VersionOf(std::move(items.items[i]));
     }
   }
-  if (update.unread == 0) OnAllRead(asked.update);
+  if (update.missing_responses == 0) OnAllRead(asked.update_id);
 }
 
 void UpdateRunner::OnAllRead(std::uint64_t id) {
   Update& update = updates_.at(id);
-  if (update.failed) {
+  if (update.read_failed) {
     if (update.result.reason == Outcome::kWrongShard) return ReadAgain(id);
     return Finish(id, OpOutcome::kFailed);
   }
-  update.result.writes = update.decide(update.result.read);
+  update.result.writes = update.compute_writes(update.result.read_versions);
   for (txn::Op& write : update.result.writes) write.op = update.op;
   const bool one_moment = update.isolation == Isolation::kSnapshot ||
                           (update.isolation == Isolation::kSerializable &&
                            update.result.writes.empty());
-  if (one_moment && update.result.groups > 1 && !WR_PLANTED(kTxnReadsOnce)) {
+  if (one_moment && update.result.group_count > 1 &&
+      !WR_PLANTED(kTxnReadsOnce)) {
     std::vector<OpId> tags;
-    for (const txn::Version& version : update.result.read) {
+    for (const txn::Version& version : update.result.read_versions) {
       tags.push_back(version.tag);
     }
-    if (tags != update.first_tags) {
-      if (!update.first_tags.empty()) WR_MARK(kTxnReadAgain);
-      update.first_tags = std::move(tags);
+    if (tags != update.previous_read_tags) {
+      if (!update.previous_read_tags.empty()) WR_MARK(kTxnReadAgain);
+      update.previous_read_tags = std::move(tags);
       return ReadKeys(id);
     }
   }
@@ -170,11 +173,11 @@ void UpdateRunner::ReadAgain(std::uint64_t id) {
   Update& update = updates_.at(id);
   const Nanos pause = transactions_.Restart(
       update.locks, update.result.attempts, update.result.reason);
-  const Nanos end = update.began + options_.txn.deadline;
+  const Nanos end = update.started_at + options_.txn.deadline;
   if (env_->clock->Monotonic() + pause >= end)
     return Finish(id, OpOutcome::kFailed);
   ++update.result.attempts;
-  update.first_tags.clear();
+  update.previous_read_tags.clear();
   update.timer = env_->fibers->ArmTimer(pause, this, id);
 }
 
@@ -199,7 +202,7 @@ void UpdateRunner::Commit(std::uint64_t id) {
     if (!expects) continue;
     batch.expects.push_back({.kind = txn::Expect::Kind::kTag,
                              .key = key,
-                             .tag = update.result.read[i].tag});
+                             .tag = update.result.read_versions[i].tag});
   }
   auto done = [this, id](TxnResult result) {
     OnCommitted(id, std::move(result));
@@ -213,11 +216,11 @@ void UpdateRunner::Commit(std::uint64_t id) {
 void UpdateRunner::OnCommitted(std::uint64_t id, TxnResult committed) {
   UpdateResult& result = updates_.at(id).result;
   result.reason = committed.reason;
-  result.groups = std::max(result.groups, committed.groups);
+  result.group_count = std::max(result.group_count, committed.group_count);
   if (committed.node != kNoNode) result.node = committed.node;
   if (committed.may_restart) return ReadAgain(id);
   if (committed.op_outcome == OpOutcome::kOk &&
-      committed.batch.failed.has_value()) {
+      committed.batch.failed_expect_index.has_value()) {
     WR_MARK(kTxnConflict);
     if (WR_PLANTED(kTxnRetriesBlindly)) {
       updates_.at(id).isolation = Isolation::kReadCommitted;
@@ -227,9 +230,9 @@ void UpdateRunner::OnCommitted(std::uint64_t id, TxnResult committed) {
   }
   if (committed.op_outcome == OpOutcome::kOk) {
     transactions_.Unlock(std::exchange(updates_.at(id).locks, {}),
-                         committed.groups);
+                         committed.group_count);
     for (const txn::OpResult& one : committed.batch.results) {
-      result.replaced.push_back(one.tag);
+      result.replaced_tags.push_back(one.tag);
     }
   }
   Finish(id, committed.op_outcome);

@@ -53,12 +53,12 @@ struct UpdateResult {
   // As in TxnResult. Never kUnknown if there was nothing to write.
   OpOutcome op_outcome = OpOutcome::kUnknown;
   wire::Outcome reason = wire::Outcome::kOk;
-  std::vector<txn::Version> read{};  // in the order of the keys
-  std::vector<txn::Op> writes{};     // of the last attempt
+  std::vector<txn::Version> read_versions{};  // in the order of the keys
+  std::vector<txn::Op> writes{};              // of the last attempt
   // One for each write: the tag of the version that it replaced. Empty unless
-  // the fate is kOk.
-  std::vector<OpId> replaced{};
-  std::uint32_t groups = 0;
+  // op_outcome is kOk.
+  std::vector<OpId> replaced_tags{};
+  std::uint32_t group_count = 0;
   std::uint32_t attempts = 0;
   NodeId node{};
 };
@@ -68,7 +68,7 @@ class UpdateRunner final : private env::TimerTarget {
   // Returns the writes for the versions that were read. Called after each read,
   // so possibly several times in one attempt. It may write only keys that were
   // read. `UpdateRunner` sets the tags.
-  using Decide =
+  using ComputeWritesFn =
       std::function<std::vector<txn::Op>(const std::vector<txn::Version>&)>;
   using Done = absl::AnyInvocable<void(UpdateResult result)>;
 
@@ -80,7 +80,8 @@ class UpdateRunner final : private env::TimerTarget {
   // `op` becomes the version tag of all written values. `done` is called once,
   // in a later event.
   // REQUIRES: `keys` is not empty and has no duplicates.
-  void Run(OpId op, std::vector<std::string> keys, Decide decide, Done done);
+  void Run(OpId op, std::vector<std::string> keys, ComputeWritesFn decide,
+           Done done);
   // Reads without writing. At level `strong`, all values are from one moment.
   // If the values of one group do not fit into one answer, the read fails. Its
   // reason is then kOk, because no node has refused it.
@@ -97,22 +98,23 @@ class UpdateRunner final : private env::TimerTarget {
   struct Update {
     OpId op;
     std::vector<std::string> keys;
-    Decide decide;
+    ComputeWritesFn compute_writes;
     Done done;
     txn::Isolation isolation;
     wire::ReadLevel level;
     bool may_lock = false;
     TxnLocks locks{};
-    Nanos began = 0;
+    Nanos started_at = 0;
     UpdateResult result{};
-    std::vector<OpId> first_tags{};  // tags of the previous read, if any
-    std::size_t unread = 0;          // answers that are missing
-    bool failed = false;             // a group failed in the current read
+    // Tags of the previous read, if any.
+    std::vector<OpId> previous_read_tags{};
+    std::size_t missing_responses = 0;  // answers that are missing
+    bool read_failed = false;           // a group failed in the current read
     env::TimerId timer{};
   };
   struct PendingRead {
-    std::uint64_t update = 0;
-    std::vector<std::size_t> keys;  // indexes into Update::keys
+    std::uint64_t update_id = 0;
+    std::vector<std::size_t> key_indexes;  // indexes into Update::keys
   };
 
   void OnTimer(std::uint64_t cookie) override;
@@ -129,7 +131,7 @@ class UpdateRunner final : private env::TimerTarget {
   env::Env* const env_;
   GroupAccess* const groups_;
   TxnClient transactions_;
-  std::uint64_t last_ = 0;
+  std::uint64_t last_update_id_ = 0;
   std::uint64_t last_read_id_ = 0;
   std::map<std::uint64_t, Update> updates_;
   std::map<std::uint64_t, PendingRead> pending_reads_;  // by cookie

@@ -9,47 +9,48 @@ namespace {
 // Flags of a request.
 constexpr std::uint8_t kLeadsFlag = 1;
 constexpr std::uint8_t kLostDataFlag = 2;
-constexpr std::uint8_t kWantsLease = 4;
+constexpr std::uint8_t kWantsLeaseFlag = 4;
 
 }  // namespace
 
 void EncodeConfigRequest(const ConfigRequest& request, std::string* out) {
   Writer w(out);
   w.Id(request.from);
-  w.Id(request.known);
+  w.Id(request.known_epoch);
   w.Id(request.stored_epoch);
-  w.Id(request.durable.term);
-  w.Id(request.durable.index);
-  unsigned flags = request.leads ? kLeadsFlag : 0;
+  w.Id(request.durable_position.term);
+  w.Id(request.durable_position.index);
+  unsigned flags = request.acts_as_primary ? kLeadsFlag : 0;
   if (request.lost_data) flags |= kLostDataFlag;
-  if (request.lease_from) flags |= kWantsLease;
+  if (request.lease_requested_at) flags |= kWantsLeaseFlag;
   w.U8(static_cast<std::uint8_t>(flags));
-  if (request.lease_from) w.SignedVarint(*request.lease_from);
-  w.Bool(request.propose.has_value());
-  if (request.propose) {
-    w.Id(request.propose->expected);
-    EncodeView(request.propose->view, w);
+  if (request.lease_requested_at) w.SignedVarint(*request.lease_requested_at);
+  w.Bool(request.proposal.has_value());
+  if (request.proposal) {
+    w.Id(request.proposal->expected);
+    EncodeView(request.proposal->view, w);
   }
 }
 
 absl::Status DecodeConfigRequest(Slice body, ConfigRequest* request) {
   Reader r(body);
-  request->from = r.As<NodeId>();
-  request->known = r.As<Epoch>();
-  request->stored_epoch = r.As<Epoch>();
-  request->durable.term = r.As<Term>();
-  request->durable.index = r.As<LogIndex>();
+  request->from = r.ReadId<NodeId>();
+  request->known_epoch = r.ReadId<Epoch>();
+  request->stored_epoch = r.ReadId<Epoch>();
+  request->durable_position.term = r.ReadId<Term>();
+  request->durable_position.index = r.ReadId<LogIndex>();
   const std::uint8_t flags = r.U8();
-  if (flags > (kLeadsFlag | kLostDataFlag | kWantsLease)) r.Fail();
-  request->leads = (flags & kLeadsFlag) != 0;
+  if (flags > (kLeadsFlag | kLostDataFlag | kWantsLeaseFlag)) r.Fail();
+  request->acts_as_primary = (flags & kLeadsFlag) != 0;
   request->lost_data = (flags & kLostDataFlag) != 0;
-  request->lease_from.reset();
-  if ((flags & kWantsLease) != 0) request->lease_from = r.SignedVarint();
-  request->propose.reset();
+  request->lease_requested_at.reset();
+  if ((flags & kWantsLeaseFlag) != 0)
+    request->lease_requested_at = r.SignedVarint();
+  request->proposal.reset();
   if (r.Bool()) {
-    request->propose.emplace();
-    request->propose->expected = r.As<Epoch>();
-    request->propose->view = DecodeView(r);
+    request->proposal.emplace();
+    request->proposal->expected = r.ReadId<Epoch>();
+    request->proposal->view = DecodeView(r);
   }
   return r.Finish("config request");
 }
@@ -64,8 +65,8 @@ void EncodeConfigReply(const ConfigReply& reply, std::string* out) {
   w.Bool(reply.lease.has_value());
   if (!reply.lease) return;
   w.Id(reply.lease->incarnation);
-  w.SignedVarint(reply.lease->from);
-  w.SignedVarint(reply.lease->length);
+  w.SignedVarint(reply.lease->requested_at);
+  w.SignedVarint(reply.lease->duration);
 }
 
 absl::Status DecodeConfigReply(Slice body, ConfigReply* reply) {
@@ -73,13 +74,13 @@ absl::Status DecodeConfigReply(Slice body, ConfigReply* reply) {
   *reply = {};
   reply->view = DecodeView(r);
   if (r.done()) return absl::OkStatus();
-  reply->leader = r.As<NodeId>();
+  reply->leader = r.ReadId<NodeId>();
   if (r.Bool()) {
     LeaseGrant& lease = reply->lease.emplace();
-    lease.incarnation = r.As<Incarnation>();
-    lease.from = r.SignedVarint();
-    lease.length = r.SignedVarint();
-    if (lease.length < 0) r.Fail();
+    lease.incarnation = r.ReadId<Incarnation>();
+    lease.requested_at = r.SignedVarint();
+    lease.duration = r.SignedVarint();
+    if (lease.duration < 0) r.Fail();
   } else if (reply->leader == kNoNode) {
     r.Fail();  // the encoder leaves out empty fields
   }

@@ -21,31 +21,33 @@ namespace wringer::config_service {
 
 struct ConfigRequest {
   NodeId from;
-  Epoch known;  // epoch of the view that the sender knows
+  Epoch known_epoch;  // epoch of the view that the sender knows
   // Epoch that the sender has stored; it accepts nothing older.
   Epoch stored_epoch;
-  LogPosition durable;  // how far the sender's log is durable
-  // True if the sender acts as primary of epoch `known`. False for a primary
-  // that has restarted: it may have lost writes, and waits for a new epoch.
-  bool leads = false;
+  LogPosition durable_position;  // how far the sender's log is durable
+  // True if the sender acts as primary of epoch `known_epoch`. False for a
+  // primary that has restarted: it may have lost writes, and waits for a new
+  // epoch.
+  bool acts_as_primary = false;
   // True if the sender knows that it has lost data that it had acknowledged.
   bool lost_data = false;
   // Set to ask for a lease. The value is the send time by the sender's clock,
   // plus an offset that only the sender knows. The lease is counted from that
   // time (Gray, Cheriton 1989). The response returns the value.
-  std::optional<Nanos> lease_from;
+  std::optional<Nanos> lease_requested_at;
   // Set to ask for a new view. Granted only if epoch `expected` is still
   // current.
-  std::optional<replication::ConfigPropose> propose;
+  std::optional<replication::ConfigPropose> proposal;
 };
 
-// The promise that, for `length` after `from`, no other primary is appointed.
-// With `shared_leases` (failover_controller.h), backups get leases too. The
-// promise is then that the replica stays in the in-sync set for this time.
+// The promise that, for `duration` after `requested_at`, no other primary is
+// appointed. With `shared_leases` (failover_controller.h), backups get leases
+// too. The promise is then that the replica stays in the in-sync set for this
+// time.
 struct LeaseGrant {
   Incarnation incarnation;  // incarnation of the replica that asked
-  Nanos from = 0;           // ConfigRequest::lease_from
-  Nanos length = 0;         // by the service's clock
+  Nanos requested_at = 0;   // ConfigRequest::lease_requested_at
+  Nanos duration = 0;       // by the service's clock
   bool operator==(const LeaseGrant&) const = default;
 };
 

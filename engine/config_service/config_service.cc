@@ -17,8 +17,8 @@ void ConfigService::OnRequest(Nanos now, Incarnation incarnation,
   }
   ConfigReply reply{.view = view_};
   if (controller_.GrantLease(now, request, view_)) {
-    reply.lease =
-        LeaseGrant{incarnation, *request.lease_from, controller_.lease()};
+    reply.lease = LeaseGrant{incarnation, *request.lease_requested_at,
+                             controller_.lease()};
   }
   out->push_back({request.from, std::move(reply)});
 }
@@ -29,8 +29,8 @@ void ConfigService::OnTick(Nanos now, Output* out) {
   }
 }
 
-bool ConfigService::Grant(Nanos now, NodeId primary,
-                          std::vector<NodeId> in_sync, Output* out) {
+bool ConfigService::AppointPrimary(Nanos now, NodeId primary,
+                                   std::vector<NodeId> in_sync, Output* out) {
   if (!controller_.Appoint(view_, primary, std::move(in_sync))) return false;
   OnTick(now, out);
   return true;

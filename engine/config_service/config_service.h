@@ -39,8 +39,8 @@ class ConfigService {
   // soon as no lease forbids it. If `in_sync` is empty, the service chooses the
   // set. Returns false if the rules of config_state.h forbid it, for example if
   // `primary` or a node of `in_sync` is not in sync now.
-  bool Grant(Nanos now, NodeId primary, std::vector<NodeId> in_sync,
-             Output* out);
+  bool AppointPrimary(Nanos now, NodeId primary, std::vector<NodeId> in_sync,
+                      Output* out);
 
   const replication::ClusterView& view() const { return view_; }
 

@@ -38,7 +38,7 @@ Epoch NextEpoch(Epoch epoch, Epoch above) {
 
 ConfigResult CheckCommand(const ConfigCommand& command,
                           const ClusterView& view) {
-  if (command.expected != view.epoch) return ConfigResult::kStaleEpoch;
+  if (command.expected_epoch != view.epoch) return ConfigResult::kStaleEpoch;
   const bool seals = command.kind == ConfigCommand::Kind::kSeal;
   if (seals != (command.primary == kNoNode)) return ConfigResult::kRefused;
   const bool sane = (seals || Contains(command.in_sync, command.primary)) &&
@@ -56,7 +56,7 @@ ConfigResult CheckCommand(const ConfigCommand& command,
                                      : IsSubset(command.in_sync, view.in_sync);
       break;
     case ConfigCommand::Kind::kSeal:
-      allowed = command.in_sync.empty() ? command.above > view.epoch
+      allowed = command.in_sync.empty() ? command.epoch_floor > view.epoch
                                         : view.primary != kNoNode &&
                                               command.in_sync == view.in_sync;
       break;
@@ -67,11 +67,12 @@ ConfigResult CheckCommand(const ConfigCommand& command,
 ConfigResult Execute(const ConfigCommand& command, ClusterView* view) {
   const ConfigResult verdict = CheckCommand(command, *view);
   if (verdict != ConfigResult::kInstalled) return verdict;
-  view->epoch = NextEpoch(view->epoch, command.above);
+  view->epoch = NextEpoch(view->epoch, command.epoch_floor);
   view->primary = command.primary;
   view->in_sync = command.in_sync;
-  view->floor = std::max(view->floor, command.primary_log);
-  view->primary_log = command.primary_log;
+  view->min_primary_log =
+      std::max(view->min_primary_log, command.primary_log_end);
+  view->primary_log = command.primary_log_end;
   return verdict;
 }
 
@@ -79,8 +80,8 @@ ConfigResult Execute(const ConfigCommand& command, ClusterView* view) {
 
 namespace {
 
-// This bit is set in the `kind` byte if the field `above` is encoded.
-constexpr std::uint8_t kHasAboveFlag = 0x80;
+// This bit is set in the `kind` byte if the field `epoch_floor` is encoded.
+constexpr std::uint8_t kHasEpochFloorFlag = 0x80;
 
 }  // namespace
 
@@ -89,46 +90,47 @@ void EncodeView(const ClusterView& view, Writer& w) {
   w.Id(view.primary);
   EncodeNodes(view.members, w);
   EncodeNodes(view.in_sync, w);
-  replication::EncodePosition(view.floor, w);
+  replication::EncodePosition(view.min_primary_log, w);
   replication::EncodePosition(view.primary_log, w);
 }
 
 ClusterView DecodeView(Reader& r) {
   ClusterView view;
-  view.epoch = r.As<Epoch>();
-  view.primary = r.As<NodeId>();
+  view.epoch = r.ReadId<Epoch>();
+  view.primary = r.ReadId<NodeId>();
   view.members = DecodeNodes(r);
   view.in_sync = DecodeNodes(r);
-  view.floor = replication::DecodePosition(r);
+  view.min_primary_log = replication::DecodePosition(r);
   view.primary_log = replication::DecodePosition(r);
   return view;
 }
 
 void EncodeConfigCommand(const ConfigCommand& command, std::string* out) {
   Writer w(out);
-  const bool jumps = command.above != Epoch{0};
-  w.U8(static_cast<std::uint8_t>(command.kind) | (jumps ? kHasAboveFlag : 0));
-  w.Id(command.expected);
+  const bool jumps = command.epoch_floor != Epoch{0};
+  w.U8(static_cast<std::uint8_t>(command.kind) |
+       (jumps ? kHasEpochFloorFlag : 0));
+  w.Id(command.expected_epoch);
   w.Id(command.primary);
   EncodeNodes(command.in_sync, w);
-  replication::EncodePosition(command.primary_log, w);
-  if (jumps) w.Id(command.above);
+  replication::EncodePosition(command.primary_log_end, w);
+  if (jumps) w.Id(command.epoch_floor);
 }
 
 absl::Status DecodeConfigCommand(Slice bytes, ConfigCommand* command) {
   Reader r(bytes);
   const std::uint8_t first = r.U8();
-  const std::uint8_t kind = first % kHasAboveFlag;
+  const std::uint8_t kind = first % kHasEpochFloorFlag;
   if (kind > static_cast<std::uint8_t>(ConfigCommand::Kind::kSeal)) r.Fail();
   command->kind = static_cast<ConfigCommand::Kind>(kind);
-  command->expected = r.As<Epoch>();
-  command->primary = r.As<NodeId>();
+  command->expected_epoch = r.ReadId<Epoch>();
+  command->primary = r.ReadId<NodeId>();
   command->in_sync = DecodeNodes(r);
-  command->primary_log = replication::DecodePosition(r);
-  command->above = Epoch{0};
-  if ((first & kHasAboveFlag) != 0) {
-    command->above = r.As<Epoch>();
-    if (command->above == Epoch{0}) r.Fail();
+  command->primary_log_end = replication::DecodePosition(r);
+  command->epoch_floor = Epoch{0};
+  if ((first & kHasEpochFloorFlag) != 0) {
+    command->epoch_floor = r.ReadId<Epoch>();
+    if (command->epoch_floor == Epoch{0}) r.Fail();
   }
   return r.Finish("config command");
 }

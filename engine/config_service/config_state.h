@@ -45,20 +45,20 @@ namespace wringer::config_service {
 struct ConfigCommand {
   enum class Kind : std::uint8_t { kAppoint = 0, kInSync = 1, kSeal = 2 };
   Kind kind = Kind::kAppoint;
-  Epoch expected;               // the epoch that the command replaces
-  NodeId primary;               // none for kSeal
-  std::vector<NodeId> in_sync;  // ascending
-  LogPosition primary_log{};    // the end of the durable log of `primary`
+  Epoch expected_epoch;           // the epoch that the command replaces
+  NodeId primary;                 // none for kSeal
+  std::vector<NodeId> in_sync;    // ascending
+  LogPosition primary_log_end{};  // the end of the durable log of `primary`
   // The highest epoch that a replica has stored and the service does not know,
   // for example after a promotion by hand. The next epoch must be higher. 0:
   // none.
-  Epoch above{};
+  Epoch epoch_floor{};
   bool operator==(const ConfigCommand&) const = default;
 };
 
 enum class ConfigResult : std::uint8_t {
   kInstalled,
-  kStaleEpoch,  // `expected` is not the current epoch any more
+  kStaleEpoch,  // `expected_epoch` is not the current epoch any more
   kRefused,     // the command violates a rule
 };
 

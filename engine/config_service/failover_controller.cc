@@ -39,17 +39,18 @@ std::optional<ConfigCommand> FailoverController::OnRequest(
   if (started_at_ < 0) started_at_ = now;
   if (!members_.contains(request.from)) return std::nullopt;
   RecordRequest(now, request, view);
-  if (!request.propose || request.from != view.primary) return std::nullopt;
+  if (!request.proposal || request.from != view.primary) return std::nullopt;
   if (IsViewOutdated(view)) return std::nullopt;
   // Only the current primary may change its in-sync set, and it cannot appoint
   // another primary this way.
-  const View& asked = request.propose->view;
+  const View& asked = request.proposal->view;
   if (asked.primary != view.primary || asked.members != view.members) {
     return std::nullopt;
   }
-  ConfigCommand command{ConfigCommand::Kind::kInSync, request.propose->expected,
-                        view.primary, asked.in_sync};
-  command.primary_log = request.durable;
+  ConfigCommand command{ConfigCommand::Kind::kInSync,
+                        request.proposal->expected, view.primary,
+                        asked.in_sync};
+  command.primary_log_end = request.durable_position;
   if (CheckCommand(command, view) != ConfigResult::kInstalled)
     return std::nullopt;
   if (LeaseForbids(now, view, view.primary, asked.in_sync)) return std::nullopt;
@@ -85,19 +86,21 @@ void FailoverController::RecordRequest(Nanos now, const ConfigRequest& request,
   Member& member = members_.at(request.from);
   member.arrivals.OnArrival(now);
   member.heard_at = now;
-  member.known = request.known;
+  member.known_epoch = request.known_epoch;
   member.stored_epoch = request.stored_epoch;
-  member.leads = request.leads;
+  member.acts_as_primary = request.acts_as_primary;
   member.reports_lost_data = request.lost_data;
-  if (request.durable < member.durable) {
-    member.lost_entries = true;
-    member.lost_data = std::max(member.lost_data, member.durable);
-  } else if (member.lost_entries && request.durable >= member.lost_data) {
-    member.lost_entries = false;
+  if (request.durable_position < member.durable_position) {
+    member.has_lost_entries = true;
+    member.position_before_loss =
+        std::max(member.position_before_loss, member.durable_position);
+  } else if (member.has_lost_entries &&
+             request.durable_position >= member.position_before_loss) {
+    member.has_lost_entries = false;
   }
-  member.durable = request.durable;
-  if (request.from == view.primary && request.leads &&
-      request.known == view.epoch) {
+  member.durable_position = request.durable_position;
+  if (request.from == view.primary && request.acts_as_primary &&
+      request.known_epoch == view.epoch) {
     primary_heartbeats_.OnArrival(now);
     primary_seen_at_ = now;
     epoch_started_ = true;
@@ -111,15 +114,15 @@ std::optional<ConfigCommand> FailoverController::OnTick(Nanos now,
   if (requested_appointment_)
     return Propose(now, requested_appointment_->primary,
                    requested_appointment_->in_sync, view);
-  if (!options_.automatic) return std::nullopt;
+  if (!options_.automatic_failover) return std::nullopt;
   // Shortly after its start, the service cannot know yet who is silent.
   if (now - started_at_ < options_.failover_after) return std::nullopt;
   const bool sealed = view.primary == kNoNode;
-  if (!sealed && !PrimarySilent(now)) return std::nullopt;
+  if (!sealed && !IsPrimarySilent(now)) return std::nullopt;
   if (IsViewOutdated(view) || view.in_sync.empty())
     return NextRestoreStep(now, view);
-  NodeId candidate = Candidate(now, view, sealed);
-  if (candidate == kNoNode && options_.unsynced) {
+  NodeId candidate = ChooseCandidate(now, view, sealed);
+  if (candidate == kNoNode && options_.acks_before_sync) {
     candidate = LastResortCandidate(now, view, sealed);
   }
   if (candidate == kNoNode) return std::nullopt;
@@ -127,7 +130,7 @@ std::optional<ConfigCommand> FailoverController::OnTick(Nanos now,
     WR_MARK(kConfigSeals);
     ConfigCommand seal{ConfigCommand::Kind::kSeal, view.epoch, kNoNode,
                        view.in_sync};
-    seal.above = ManualEpoch(view);
+    seal.epoch_floor = HighestUnknownEpoch(view);
     return seal;
   }
   return Propose(now, candidate, {}, view);
@@ -167,8 +170,8 @@ std::optional<ConfigCommand> FailoverController::Propose(
   requested_appointment_.reset();
   ConfigCommand command{ConfigCommand::Kind::kAppoint, view.epoch, primary,
                         std::move(in_sync)};
-  command.above = ManualEpoch(view);
-  command.primary_log = members_.at(primary).durable;
+  command.epoch_floor = HighestUnknownEpoch(view);
+  command.primary_log_end = members_.at(primary).durable_position;
   if (CheckCommand(command, view) != ConfigResult::kInstalled)
     return std::nullopt;
   return command;
@@ -182,14 +185,15 @@ bool FailoverController::GrantLease(Nanos now, const ConfigRequest& request,
       requested_appointment_->primary != view.primary) {
     return false;
   }
-  const bool leads = request.leads && request.from == view.primary;
+  const bool leads = request.acts_as_primary && request.from == view.primary;
   const bool member = options_.shared_leases && !request.lost_data &&
                       Contains(view.in_sync, request.from) &&
                       (now >= pending_in_sync_until_ ||
                        Contains(pending_in_sync_, request.from));
-  const bool may = options_.lease > 0 && request.lease_from.has_value() &&
+  const bool may = options_.lease > 0 &&
+                   request.lease_requested_at.has_value() &&
                    (options_.shared_leases ? member : leads) &&
-                   request.known == view.epoch && !IsViewOutdated(view);
+                   request.known_epoch == view.epoch && !IsViewOutdated(view);
   if (!may) return false;
   Nanos& until = options_.shared_leases ? members_.at(request.from).leased_until
                                         : leased_until_;
@@ -209,7 +213,7 @@ void FailoverController::OnInstalled(Nanos now, const ConfigCommand& command) {
   primary_heartbeats_.OnArrival(now);
 }
 
-Epoch FailoverController::ManualEpoch(const View& view) const {
+Epoch FailoverController::HighestUnknownEpoch(const View& view) const {
   Epoch taken{0};
   for (const auto& [node, member] : members_) {
     if (member.stored_epoch > view.epoch)
@@ -238,21 +242,21 @@ std::optional<ConfigCommand> FailoverController::NextRestoreStep(
   for (const auto& [node, member] : members_) {
     if (IsSilent(now, member.heard_at, member.arrivals)) return std::nullopt;
     fenced &= member.stored_epoch >= view.epoch;
-    const auto& longest = members_.at(best).durable;
-    if (member.durable > longest ||
-        (member.durable == longest && !MayLead(best, now))) {
+    const auto& longest = members_.at(best).durable_position;
+    if (member.durable_position > longest ||
+        (member.durable_position == longest && !MayLead(best, now))) {
       best = node;
     }
   }
   const bool last_resort =
-      options_.unsynced && !members_.at(best).reports_lost_data;
+      options_.acks_before_sync && !members_.at(best).reports_lost_data;
   if (!MayLead(best, now) && !last_resort) return std::nullopt;
   if (!IsViewOutdated(view))
     return fenced ? Propose(now, best, {}, view) : std::nullopt;
   if (LeaseForbids(now, view, kNoNode, {})) return std::nullopt;
   WR_MARK(kConfigSeals);
   ConfigCommand seal{ConfigCommand::Kind::kSeal, view.epoch, kNoNode, {}};
-  seal.above = ManualEpoch(view);
+  seal.epoch_floor = HighestUnknownEpoch(view);
   return seal;
 }
 
@@ -264,7 +268,7 @@ bool FailoverController::IsSilent(Nanos now, Nanos heard_at,
   return now - heard_at >= options_.failover_after;
 }
 
-bool FailoverController::PrimarySilent(Nanos now) const {
+bool FailoverController::IsPrimarySilent(Nanos now) const {
   // If the network delay is longer than failover_after, no primary could ever
   // begin its epoch in time. So each newly appointed primary gets twice the
   // time of the previous one that failed to begin, up to a limit.
@@ -280,17 +284,17 @@ bool FailoverController::PrimarySilent(Nanos now) const {
 bool FailoverController::MayLead(NodeId node, Nanos now) const {
   const Member& member = members_.at(node);
   return !IsSilent(now, member.heard_at, member.arrivals) &&
-         !member.lost_entries && !member.reports_lost_data;
+         !member.has_lost_entries && !member.reports_lost_data;
 }
 
 bool FailoverController::PrimaryHasResigned(Nanos now, const View& view) const {
   if (view.primary == kNoNode || !MayLead(view.primary, now)) return false;
   const Member& primary = members_.at(view.primary);
-  return primary.known == view.epoch && !primary.leads;
+  return primary.known_epoch == view.epoch && !primary.acts_as_primary;
 }
 
-NodeId FailoverController::Candidate(Nanos now, const View& view,
-                                     bool fenced) const {
+NodeId FailoverController::ChooseCandidate(Nanos now, const View& view,
+                                           bool fenced) const {
   NodeId best = kNoNode;
   std::size_t heard = 0;
   for (NodeId node : view.in_sync) {
@@ -300,19 +304,21 @@ NodeId FailoverController::Candidate(Nanos now, const View& view,
     if (!MayLead(node, now) || open) continue;
     ++heard;
     const bool longer =
-        best != kNoNode && member.durable > members_.at(best).durable;
+        best != kNoNode &&
+        member.durable_position > members_.at(best).durable_position;
     if (best == kNoNode || (longer && !WR_MUTANT(kConfigAppointsLagging))) {
       best = node;
     }
   }
   if (best == kNoNode || !NeedsCountRule()) return best;
-  if (members_.at(best).durable < view.floor) return kNoNode;
+  if (members_.at(best).durable_position < view.min_primary_log) return kNoNode;
   // The primary has stopped and holds every acknowledged write. The log of
   // `best` is at least as long, so no more reports are needed.
   if (PrimaryHasResigned(now, view)) return best;
   const std::size_t members = view.in_sync.size();
-  const std::size_t needed =
-      members > options_.copies + 1 ? members - options_.copies : 1;
+  const std::size_t needed = members > options_.required_backup_acks + 1
+                                 ? members - options_.required_backup_acks
+                                 : 1;
   return heard >= needed ? best : kNoNode;
 }
 
@@ -326,7 +332,8 @@ NodeId FailoverController::LastResortCandidate(Nanos now, const View& view,
     // Wait until this member has stored the new epoch, which has no primary.
     // Until then, it may accept entries from the old primary.
     if (fenced && member.stored_epoch < view.epoch) return kNoNode;
-    if (best == kNoNode || member.durable > members_.at(best).durable) {
+    if (best == kNoNode ||
+        member.durable_position > members_.at(best).durable_position) {
       best = node;
     }
   }

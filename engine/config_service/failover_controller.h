@@ -15,9 +15,9 @@
 // whose durable position went back, or that reports lost data, is no candidate
 // until it has caught up.
 //
-// With semi-synchronous replication, only the primary and `copies` in-sync
-// backups surely have an acknowledged write. So the chosen member might lack
-// it. Three rules prevent this:
+// With semi-synchronous replication, only the primary and
+// `required_backup_acks` in-sync backups surely have an acknowledged write. So
+// the chosen member might lack it. Three rules prevent this:
 //   seal    A primary that is only cut off may continue to accept writes, so
 //           positions reported before it stopped prove nothing. So the service
 //           first seals the epoch: the next epoch has no primary. Then it
@@ -87,15 +87,16 @@ struct ConfigServiceOptions {
   Nanos failover_after = 500 * kMillisecond;
   // How many in-sync backups must hold a write before it is acknowledged. 0:
   // none.
-  std::uint32_t copies = 0;
+  std::uint32_t required_backup_acks = 0;
   // Whether every in-sync backup must hold a write before it is acknowledged.
   // Then any of them may become primary.
-  bool all_copies = false;
+  bool requires_all_acks = false;
   // Whether replicas acknowledge writes before they are synced, so that a power
   // loss of all replicas may lose them.
-  bool unsynced = false;
-  bool automatic = true;  // false: only an operator changes the primary
-  Nanos lease = 0;        // 0: none is granted
+  bool acks_before_sync = false;
+  // false: only an operator changes the primary.
+  bool automatic_failover = true;
+  Nanos lease = 0;  // 0: none is granted
   // Every member in sync gets leases, not only the primary (chain replication).
   bool shared_leases = false;
   // Expected interval of the replicas' heartbeats. If `phi` > 0, silence is
@@ -140,15 +141,15 @@ class FailoverController {
     explicit Member(Nanos heartbeat) : arrivals(heartbeat) {}
     Nanos heard_at = -1;
     // The next four fields are copied from the member's last ConfigRequest.
-    Epoch known;
+    Epoch known_epoch;
     Epoch stored_epoch;
-    bool leads = false;
-    LogPosition durable;
+    bool acts_as_primary = false;
+    LogPosition durable_position;
     Nanos leased_until = -1;  // if leases are shared
     // If the durable position went back, the member has lost acknowledged
     // entries. This is its highest position before the loss.
-    LogPosition lost_data;
-    bool lost_entries = false;
+    LogPosition position_before_loss;
+    bool has_lost_entries = false;
     bool reports_lost_data = false;
     failure_detector::PhiEstimator arrivals;
   };
@@ -161,7 +162,7 @@ class FailoverController {
   // The highest epoch above that of `view` that a member has stored; 0: none.
   // Usually an operator has promoted a replica manually; see also
   // `IsViewOutdated`.
-  Epoch ManualEpoch(const View& view) const;
+  Epoch HighestUnknownEpoch(const View& view) const;
   // True if a member has stored an epoch that the service granted after `view`
   // and has forgotten (see the restore rule).
   bool IsViewOutdated(const View& view) const;
@@ -172,12 +173,12 @@ class FailoverController {
   bool IsSilent(Nanos now, Nanos heard_at,
                 const failure_detector::PhiEstimator& arrivals) const;
   // True if the primary has stopped, or has never begun to lead its epoch.
-  bool PrimarySilent(Nanos now) const;
+  bool IsPrimarySilent(Nanos now) const;
   bool MayLead(NodeId node, Nanos now) const;
   // Whether acknowledged writes are only on some of the in-sync backups, so
   // that the "count" rule is needed.
   bool NeedsCountRule() const {
-    return options_.copies > 0 && !options_.all_copies;
+    return options_.required_backup_acks > 0 && !options_.requires_all_acks;
   }
   // True if the primary knows that it was appointed and reports that it does
   // not lead. Then it has stopped permanently, because no primary resumes an
@@ -185,9 +186,9 @@ class FailoverController {
   bool PrimaryHasResigned(Nanos now, const View& view) const;
   // Returns the member to appoint, or kNoNode if no choice is safe yet.
   // `fenced`: consider only members that have stored the current epoch.
-  NodeId Candidate(Nanos now, const View& view, bool fenced) const;
-  // Fallback for Candidate, used when all members were heard from but the rules
-  // exclude them all.
+  NodeId ChooseCandidate(Nanos now, const View& view, bool fenced) const;
+  // Fallback for ChooseCandidate, used when all members were heard from but the
+  // rules exclude them all.
   NodeId LastResortCandidate(Nanos now, const View& view, bool fenced) const;
   // True if an unexpired lease forbids the change to `primary` and `in_sync`.
   bool LeaseForbids(Nanos now, const View& view, NodeId primary,

@@ -23,7 +23,7 @@ struct StorageEngineCodec {
     return Quoted(value);
   }
   static std::string Json(const Field&) {
-    return JsonChoice(StorageEngineChoices().ImplementedNames());
+    return ChoiceSchema(StorageEngineChoices().ImplementedNames());
   }
 };
 
@@ -49,7 +49,7 @@ using storage::sqlite::Synchronous;
 using wal::SyncPolicy;
 using wal::WalOptions;
 
-const Table& MemoryTable() {
+const Table& MemoryOptionTable() {
   using S = MemoryStorageSpec;
   static const Table kTable = InlineTable<S>(
       "Checkpoint settings of the memory, B-tree and SQLite engines. With any "
@@ -62,7 +62,7 @@ const Table& MemoryTable() {
   return kTable;
 }
 
-const Table& LsmTable() {
+const Table& LsmOptionTable() {
   using S = storage::lsm::Options;
   static const Table kTable = InlineTable<S>(
       "LSM engine settings.",
@@ -113,7 +113,7 @@ const Table& LsmTable() {
   return kTable;
 }
 
-const Table& BtreeTable() {
+const Table& BtreeOptionTable() {
   using S = storage::btree::Options;
   static const Table kTable = InlineTable<S>(
       "B-tree engine settings.",
@@ -130,7 +130,7 @@ const Table& BtreeTable() {
   return kTable;
 }
 
-const Table& SqliteTable() {
+const Table& SqliteOptionTable() {
   using S = storage::sqlite::Options;
   static const Table kTable = InlineTable<S>(
       "SQLite settings, using SQLite's own names.",
@@ -146,7 +146,7 @@ const Table& SqliteTable() {
   return kTable;
 }
 
-const Table& PrimaryBackupTable() {
+const Table& PrimaryBackupOptionTable() {
   using S = PrimaryBackupOptions;
   static const Table kTable = Section<S>(
       "Primary-backup replication settings.",
@@ -197,7 +197,7 @@ const Table& PrimaryBackupTable() {
   return kTable;
 }
 
-const Table& RaftTable() {
+const Table& RaftOptionTable() {
   using S = RaftOptions;
   static const Table kTable = Section<S>(
       "Raft settings.",
@@ -256,7 +256,7 @@ const Table& RaftTable() {
   return kTable;
 }
 
-const Table& QuorumTable() {
+const Table& QuorumOptionTable() {
   using S = QuorumOptions;
   static const Table kTable = Section<S>(
       "Leaderless quorum replication settings.",
@@ -299,7 +299,7 @@ const Table& QuorumTable() {
   return kTable;
 }
 
-const Table& DetectorTable() {
+const Table& DetectorOptionTable() {
   using S = DetectorOptions;
   static const Table kTable = Section<S>(
       "The failure detector. It only marks nodes as suspected; the replication "
@@ -326,7 +326,7 @@ const Table& DetectorTable() {
 
 }  // namespace
 
-const Table& StorageTable() {
+const Table& StorageOptionTable() {
   using S = StorageSpec;
   static const Table kTable = Section<S>(
       "The storage engine of every node.",
@@ -335,17 +335,17 @@ const Table& StorageTable() {
            "scrub",
            "bytes per second that each replica reads in the background to "
            "detect corruption; 0 disables scrubbing"),
-       SubTable<&S::memory>("memory", MemoryTable),
-       SubTable<&S::lsm>("lsm", LsmTable),
-       SubTable<&S::btree>("btree", BtreeTable),
-       SubTable<&S::sqlite>("sqlite", SqliteTable)});
+       SubTable<&S::memory>("memory", MemoryOptionTable),
+       SubTable<&S::lsm>("lsm", LsmOptionTable),
+       SubTable<&S::btree>("btree", BtreeOptionTable),
+       SubTable<&S::sqlite>("sqlite", SqliteOptionTable)});
   return kTable;
 }
 
-const Table& WalTable() {
+const Table& WalOptionTable() {
   using S = WalOptions;
   static const Table kTable{
-      .about = "The write-ahead log of every node.",
+      .description = "The write-ahead log of every node.",
       .fields =
           {
               Value<ChoiceCodec<SyncPolicy>, &S::sync>("sync", "sync policy"),
@@ -374,7 +374,7 @@ const Table& WalTable() {
   return kTable;
 }
 
-const Table& ReplicationTable() {
+const Table& ReplicationOptionTable() {
   using S = ReplicationSpec;
   static const Table kTable = Section<S>(
       "The replication model. Settings for other models are allowed, so that "
@@ -385,14 +385,14 @@ const Table& ReplicationTable() {
            "keep_log",
            "min amount of log that each replica retains, so that a replica "
            "that was down can catch up without a full snapshot"),
-       SubTable<&S::primary_backup>("primary_backup", PrimaryBackupTable),
-       SubTable<&S::raft>("raft", RaftTable),
-       SubTable<&S::quorum>("quorum", QuorumTable),
-       SubTable<&S::detector>("detector", DetectorTable)});
+       SubTable<&S::primary_backup>("primary_backup", PrimaryBackupOptionTable),
+       SubTable<&S::raft>("raft", RaftOptionTable),
+       SubTable<&S::quorum>("quorum", QuorumOptionTable),
+       SubTable<&S::detector>("detector", DetectorOptionTable)});
   return kTable;
 }
 
-const Table& OverloadTable() {
+const Table& OverloadOptionTable() {
   using S = OverloadSpec;
   static const Table kTable = Section<S>(
       "Behavior of nodes and clients under overload.",

@@ -75,10 +75,10 @@ storage::EngineOptions EngineOptionsOf(const StorageSpec& storage,
 const EnumNames& StorageEngineChoices();
 
 struct Table;
-const Table& StorageTable();
-const Table& WalTable();
-const Table& ReplicationTable();
-const Table& OverloadTable();
+const Table& StorageOptionTable();
+const Table& WalOptionTable();
+const Table& ReplicationOptionTable();
+const Table& OverloadOptionTable();
 
 }  // namespace wringer::settings
 

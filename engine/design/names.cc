@@ -32,7 +32,7 @@ const EnumNames& StorageEngineChoices() {
     std::array<EnumName, kSize> names{};
     for (std::size_t i = 0; i < kSize; ++i) {
       names[i] = {storage::kEngineNames[i].name,
-                  storage::kEngineNames[i].about};
+                  storage::kEngineNames[i].description};
     }
     return names;
   }();
@@ -89,7 +89,7 @@ WR_ENUM_NAMES(CorruptEntryRule, kTruncate, "corrupt entry policy",
                "use halt or repair: dropping them loses acknowledged writes",
                false})
 WR_ENUM_NAMES(
-    VersionScheme, kMerge, "version scheme",
+    VersionScheme, kMergeCrdts, "version scheme",
     {"lww", "last writer wins by hybrid logical clock"},
     {"abd", "two phases over a quorum"},
     {"keep", "values of concurrent writes are kept for the client"},

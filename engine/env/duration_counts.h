@@ -12,7 +12,7 @@
 
 namespace wringer {
 
-class DurationCounts {
+class DurationHistogram {
  public:
   // The upper bound of each bucket. An extra last bucket counts longer
   // durations.
@@ -36,7 +36,7 @@ class DurationCounts {
   const std::array<std::uint64_t, kUpperBounds.size() + 1>& counts() const {
     return counts_;
   }
-  std::uint64_t total() const {
+  std::uint64_t total_count() const {
     return std::accumulate(counts_.begin(), counts_.end(), std::uint64_t{0});
   }
   Nanos sum() const { return sum_; }

@@ -50,7 +50,7 @@ class MessageBus {
   virtual void Send(NodeId to, std::string bytes) = 0;
   // True if a message to `to` would be delayed noticeably by data that this
   // node has sent earlier, to any node.
-  virtual bool Backlogged(NodeId /*to*/) const { return false; }
+  virtual bool IsBacklogged(NodeId /*to*/) const { return false; }
   // Like Send, but does not wait behind such data, so the message may overtake
   // earlier ones even with `fifo`. Only for small messages like heartbeats.
   virtual void SendUrgent(NodeId to, std::string bytes) {

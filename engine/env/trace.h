@@ -35,7 +35,9 @@ class Trace {
  public:
   virtual ~Trace() = default;
   // Whether the trace of `component` is on. Do not build a text if it is off.
-  bool on(Component component) const { return (on_ & Bit(component)) != 0; }
+  bool enabled(Component component) const {
+    return (enabled_mask_ & Bit(component)) != 0;
+  }
   // `word` is the kind of event, as "subject.verb" ("msg.send", "raft.commit").
   virtual void Log(Component component, Slice word, Slice detail) = 0;
 
@@ -43,8 +45,9 @@ class Trace {
     return 1u << unsigned(component);
   }
 
+  // A Bit for each component that is traced.
  protected:
-  std::uint32_t on_ = 0;  // a Bit for each component that is traced
+  std::uint32_t enabled_mask_ = 0;
 };
 
 }  // namespace wringer::env

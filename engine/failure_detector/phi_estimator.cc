@@ -58,7 +58,7 @@ std::uint32_t NormalTailPhi(std::int64_t z) {
   return static_cast<std::uint32_t>(low + (high - low) * rest / kStepZ);
 }
 
-PhiEstimator::PhiEstimator(Nanos expected) : expected_(expected) {
+PhiEstimator::PhiEstimator(Nanos expected) : expected_interval_(expected) {
   WR_CHECK(expected > 0);
   // Start with two assumed intervals: 0.5 and 1.5 times the expected one.
   AddInterval(expected - expected / 2);
@@ -78,13 +78,14 @@ void PhiEstimator::AddInterval(Nanos interval) {
 }
 
 void PhiEstimator::OnArrival(Nanos now) {
-  if (last_ >= 0) {
-    WR_CHECK(now >= last_);
+  if (last_arrival_ >= 0) {
+    WR_CHECK(now >= last_arrival_);
     // Limit the interval. One long outage would otherwise raise the mean and
     // the deviation so much that the next failure is noticed late.
-    AddInterval(std::min(now - last_, 10 * std::max(mean(), expected_)));
+    AddInterval(std::min(now - last_arrival_,
+                         10 * std::max(mean(), expected_interval_)));
   }
-  last_ = now;
+  last_arrival_ = now;
 }
 
 Nanos PhiEstimator::mean() const {
@@ -96,12 +97,12 @@ Nanos PhiEstimator::deviation() const {
   const std::int64_t mean_micros = sum_ / count;
   const std::int64_t variance = std::max<std::int64_t>(
       sum_of_squares_ / count - mean_micros * mean_micros, 0);
-  return std::max(SquareRoot(variance) * kMicrosecond, expected_ / 2);
+  return std::max(SquareRoot(variance) * kMicrosecond, expected_interval_ / 2);
 }
 
 std::uint32_t PhiEstimator::Phi(Nanos now) const {
-  if (last_ < 0) return 0;
-  const Nanos late = now - last_ - mean();
+  if (last_arrival_ < 0) return 0;
+  const Nanos late = now - last_arrival_ - mean();
   // Limited so that the multiplication by 1000 cannot overflow.
   const Nanos bounded =
       std::clamp<Nanos>(late, -1'000 * kSecond, 1'000 * kSecond);

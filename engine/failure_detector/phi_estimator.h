@@ -51,8 +51,8 @@ class PhiEstimator {
 
   void AddInterval(Nanos interval);
 
-  Nanos expected_;
-  Nanos last_ = -1;
+  Nanos expected_interval_;
+  Nanos last_arrival_ = -1;
   std::deque<std::int64_t> window_;  // microseconds
   std::int64_t sum_ = 0;
   std::int64_t sum_of_squares_ = 0;

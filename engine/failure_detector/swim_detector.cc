@@ -25,16 +25,16 @@ std::uint32_t GossipLimit(std::size_t members) {
 SwimDetector::SwimDetector(const DetectorOptions& options)
     : options_(options),
       gossip_limit_(GossipLimit(options.members.size())),
-      random_(RandomKey(options.random_key, Purpose("swim"),
+      random_(RandomKey(options.random_key, PurposeId("swim"),
                         options.self.value())) {
   for (NodeId node : options_.members) {
     // There is no news about a member yet, so count it as sent often enough.
     if (node != options_.self) {
       members_[node].gossip_count = gossip_limit_;
-      order_.push_back(node);
+      probe_order_.push_back(node);
     }
   }
-  next_in_order_ = order_.size();
+  next_probe_index_ = probe_order_.size();
 }
 
 Nanos SwimDetector::tick_interval() const {
@@ -45,7 +45,7 @@ void SwimDetector::Start(Nanos now, Incarnation incarnation, Output* out) {
   if (!WR_MUTANT(kSwimForgetsIncarnation)) {
     incarnation_ = std::uint64_t{incarnation.value()} << 32;
   }
-  NewPeriod(now, out);
+  StartPeriod(now, out);
 }
 
 void SwimDetector::OnTick(Nanos now, Output* out) {
@@ -60,7 +60,7 @@ void SwimDetector::OnTick(Nanos now, Output* out) {
   }
   const bool waiting = probe_.target != kNoNode && !probe_.acked;
   if (waiting && !probe_.sent_indirect &&
-      now - probe_.since >= options_.interval / 3) {
+      now - probe_.started_at >= options_.interval / 3) {
     SendIndirectPings(out);
   }
   if (now < period_ends_) return;
@@ -72,26 +72,26 @@ void SwimDetector::OnTick(Nanos now, Output* out) {
       SetState(probe_.target, member, State::kSuspect, out);
     }
   }
-  NewPeriod(now, out);
+  StartPeriod(now, out);
 }
 
-void SwimDetector::NewPeriod(Nanos now, Output* out) {
+void SwimDetector::StartPeriod(Nanos now, Output* out) {
   period_ends_ = now + options_.interval;
   indirect_pings_.clear();
   const NodeId target = NextTarget();
-  probe_ = {.target = target, .sequence = ++sequence_, .since = now};
+  probe_ = {.target = target, .sequence = ++sequence_, .started_at = now};
   if (target != kNoNode) Send(target, Kind::kPing, sequence_, target, out);
 }
 
 NodeId SwimDetector::NextTarget() {
-  if (order_.empty()) return kNoNode;
-  if (next_in_order_ >= order_.size()) {
-    next_in_order_ = 0;
-    for (std::size_t i = order_.size(); i > 1; --i) {
-      std::swap(order_[i - 1], order_[random_.Below(i)]);
+  if (probe_order_.empty()) return kNoNode;
+  if (next_probe_index_ >= probe_order_.size()) {
+    next_probe_index_ = 0;
+    for (std::size_t i = probe_order_.size(); i > 1; --i) {
+      std::swap(probe_order_[i - 1], probe_order_[random_.Below(i)]);
     }
   }
-  return order_[next_in_order_++];
+  return probe_order_[next_probe_index_++];
 }
 
 void SwimDetector::SendIndirectPings(Output* out) {
@@ -115,7 +115,7 @@ void SwimDetector::OnMessage(Nanos now, NodeId from, Slice body, Output* out) {
   Reader r(body);
   const std::uint8_t kind = r.U8();
   const std::uint64_t sequence = r.Varint();
-  const NodeId target = r.As<NodeId>();
+  const NodeId target = r.ReadId<NodeId>();
   if (kind > static_cast<std::uint8_t>(Kind::kPingRequest)) return;
   if (!r.ok() || !DecodeUpdates(now, r, out)) return;
   switch (static_cast<Kind>(kind)) {
@@ -258,7 +258,7 @@ void SwimDetector::EncodeUpdates(Writer& w) {
 bool SwimDetector::DecodeUpdates(Nanos now, Reader& r, Output* out) {
   const std::size_t count = r.Count(3);
   for (std::size_t i = 0; i < count; ++i) {
-    const NodeId node = r.As<NodeId>();
+    const NodeId node = r.ReadId<NodeId>();
     const std::uint8_t state = r.U8();
     const std::uint64_t incarnation = r.Varint();
     if (!r.ok() || state > static_cast<std::uint8_t>(State::kDead))

@@ -66,12 +66,12 @@ class SwimDetector final : public FailureDetector {
   struct Probe {
     NodeId target;
     std::uint64_t sequence = 0;
-    Nanos since = 0;
+    Nanos started_at = 0;
     bool sent_indirect = false;  // other members were asked to ping it
     bool acked = false;
   };
 
-  void NewPeriod(Nanos now, Output* out);
+  void StartPeriod(Nanos now, Output* out);
   void SendIndirectPings(Output* out);
   NodeId NextTarget();
   void OnAck(std::uint64_t sequence, NodeId target, Output* out);
@@ -95,8 +95,8 @@ class SwimDetector final : public FailureDetector {
   // Members whose state must still be gossiped, ordered by how often it was
   // sent.
   std::set<std::pair<std::uint32_t, NodeId>> gossip_queue_;
-  std::vector<NodeId> order_;  // order of pings in this round
-  std::size_t next_in_order_ = 0;
+  std::vector<NodeId> probe_order_;  // order of pings in this round
+  std::size_t next_probe_index_ = 0;
   std::uint64_t sequence_ = 0;
   Probe probe_;
   Nanos period_ends_ = 0;

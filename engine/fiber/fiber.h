@@ -67,8 +67,8 @@ class Fiber {
   // Values that the owner of the fiber stores with it.
   void* owner() const { return owner_; }
   std::uint64_t tag() const { return tag_; }
-  std::uint8_t note() const { return note_; }
-  void set_note(std::uint8_t note) { note_ = note; }
+  std::uint8_t owner_state() const { return owner_state_; }
+  void set_owner_state(std::uint8_t note) { owner_state_ = note; }
 
  private:
   friend class FiberPool;
@@ -93,7 +93,7 @@ class Fiber {
   bool exiting_ = false;        // its stack is being unwound now
   bool body_returned_ = false;  // only the destructor of body_ is left to run
   bool abandoned_ = false;
-  std::uint8_t note_ = 0;
+  std::uint8_t owner_state_ = 0;
   Frames frames_;
 
   Stack stack_;
@@ -112,18 +112,18 @@ class FiberPool {
 
   // The fiber that runs now; null on the loop's stack.
   Fiber* current() const { return current_; }
-  std::size_t live() const { return stacks_.taken(); }
+  std::size_t live_count() const { return stacks_.stacks_in_use(); }
   const StackPool& stacks() const { return stacks_; }
 
  private:
   friend class Fiber;
   StackPool stacks_;
-  const ThreadExceptionState thread_;
+  const ThreadExceptionState thread_exceptions_;
   Fiber* current_ = nullptr;
 };
 
 inline bool Fiber::exception_in_flight() const {
-  return pool_->thread_.exception_in_flight();
+  return pool_->thread_exceptions_.exception_in_flight();
 }
 
 inline void Fiber::Resume() {
@@ -131,7 +131,7 @@ inline void Fiber::Resume() {
   WR_CHECK(!done_);
   pool_->current_ = this;
   started_ = true;
-  frames_.ToFiber(this, pool_->thread_);
+  frames_.ToFiber(this, pool_->thread_exceptions_);
   pool_->current_ = nullptr;
 }
 

@@ -19,13 +19,13 @@ StackPool::StackPool(const StackPoolOptions& options) : options_(options) {
 }
 
 StackPool::~StackPool() {
-  WR_CHECK(taken_ == 0);
+  WR_CHECK(stacks_in_use_ == 0);
   for (const StackSlab& slab : slabs_) {
     SanitizerUnpoison(slab.memory, slab.bytes);
-    if (options_.reserve == nullptr) UnmapStacks(slab.memory, slab.bytes);
+    if (options_.slab_cache == nullptr) UnmapStacks(slab.memory, slab.bytes);
   }
-  if (options_.reserve == nullptr) return;
-  std::vector<StackSlab>& kept = options_.reserve->slabs_;
+  if (options_.slab_cache == nullptr) return;
+  std::vector<StackSlab>& kept = options_.slab_cache->slabs_;
   kept.insert(kept.end(), slabs_.rbegin(), slabs_.rend());
 }
 
@@ -36,9 +36,9 @@ StackSlabCache::~StackSlabCache() {
 void StackPool::AddSlab() {
   used_in_last_slab_ = 0;
   const std::size_t bytes = options_.stack_bytes * kStacksPerSlab;
-  if (options_.reserve != nullptr && !options_.reserve->slabs_.empty()) {
-    slabs_.push_back(options_.reserve->slabs_.back());
-    options_.reserve->slabs_.pop_back();
+  if (options_.slab_cache != nullptr && !options_.slab_cache->slabs_.empty()) {
+    slabs_.push_back(options_.slab_cache->slabs_.back());
+    options_.slab_cache->slabs_.pop_back();
     WR_CHECK(slabs_.back().bytes == bytes);
     return;
   }
@@ -55,8 +55,8 @@ Stack StackPool::AllocateFromSlab() {
   const std::size_t place = kStacksPerSlab - ++used_in_last_slab_;
   std::byte* low = slab.memory + place * options_.stack_bytes;
   const std::size_t guard = StackPageBytes();
-  if (used_in_last_slab_ > slab.guarded) {
-    slab.guarded = used_in_last_slab_;
+  if (used_in_last_slab_ > slab.guarded_stacks) {
+    slab.guarded_stacks = used_in_last_slab_;
     SetUpStack(low, options_.stack_bytes, guard);
   }
   // Stacks start at different offsets within a page. With equal offsets they
@@ -66,19 +66,19 @@ Stack StackPool::AllocateFromSlab() {
 }
 
 Stack StackPool::Acquire() {
-  ++taken_;
-  if (free_.empty()) return AllocateFromSlab();
-  const Stack stack = free_.back();
-  free_.pop_back();
+  ++stacks_in_use_;
+  if (free_stacks_.empty()) return AllocateFromSlab();
+  const Stack stack = free_stacks_.back();
+  free_stacks_.pop_back();
   SanitizerUnpoison(stack.bottom, stack.size);
   return stack;
 }
 
 void StackPool::Release(Stack stack) {
-  WR_CHECK(taken_ > 0);
-  --taken_;
+  WR_CHECK(stacks_in_use_ > 0);
+  --stacks_in_use_;
   SanitizerPoison(stack.bottom, stack.size);
-  free_.push_back(stack);
+  free_stacks_.push_back(stack);
 }
 
 std::size_t StackPool::mapped_bytes() const {

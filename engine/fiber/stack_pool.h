@@ -20,7 +20,7 @@ struct StackSlab {
   std::byte* memory = nullptr;
   std::size_t bytes = 0;
   // Number of stacks, from the top, that have a guard page.
-  std::size_t guarded = 0;
+  std::size_t guarded_stacks = 0;
 };
 
 // Keeps the slabs of destroyed pools for the next pool. In a small run, mapping
@@ -55,7 +55,7 @@ struct StackPoolOptions {
   // Address space of one stack, including the guard page. The pool rounds
   // it up to an odd number of the machine's pages.
   std::size_t stack_bytes = kStackBytesDefault;
-  StackSlabCache* reserve = nullptr;  // null: the pool unmaps its slabs
+  StackSlabCache* slab_cache = nullptr;  // null: the pool unmaps its slabs
 };
 
 // The usable part of a stack: [bottom, bottom + size).
@@ -77,7 +77,7 @@ class StackPool {
   Stack Acquire();
   void Release(Stack stack);
 
-  std::size_t taken() const { return taken_; }
+  std::size_t stacks_in_use() const { return stacks_in_use_; }
   std::size_t mapped_bytes() const;
   // Bytes of physical memory that all stacks occupy, used and free ones.
   std::size_t resident_bytes() const;
@@ -88,12 +88,12 @@ class StackPool {
   Stack AllocateFromSlab();
 
   StackPoolOptions options_;
-  std::size_t taken_ = 0;
+  std::size_t stacks_in_use_ = 0;
   std::vector<StackSlab> slabs_;
   // Number of stacks of the last slab that were handed out.
   std::size_t used_in_last_slab_ = kStacksPerSlab;
   std::size_t next_cache_color_ = 0;
-  std::vector<Stack> free_;
+  std::vector<Stack> free_stacks_;
 };
 
 }  // namespace wringer::fiber

@@ -14,19 +14,19 @@ void LogImage::UpdateLastPosition() {
 }
 
 const LogSlot& LogImage::At(LogIndex index) const {
-  WR_CHECK(Holds(index));
+  WR_CHECK(Contains(index));
   return slots_[index - base_.index - 1];
 }
 
 Term LogImage::TermAt(LogIndex index) const {
   if (index == last_.index) return last_.term;
   if (index == base_.index) return base_.term;
-  return Holds(index) ? At(index).term : Term{};
+  return Contains(index) ? At(index).term : Term{};
 }
 
 void LogImage::AppendCorrupt(LogIndex until, replication::EntryState verdict) {
   WR_CHECK(verdict != replication::EntryState::kOk);
-  const LogSlot slot{.term = last().term, .verdict = verdict};
+  const LogSlot slot{.term = last().term, .state = verdict};
   if (until <= last().index) return;
   const std::uint64_t count =
       std::min(until - last().index, kMaxCorruptEntries);
@@ -48,8 +48,8 @@ void LogImage::DropPrefix(LogPosition upto) {
   // entry is corrupt, its term is unknown. Then keep the later entries too,
   // because they may have been acknowledged.
   const bool continues =
-      Holds(upto.index) &&
-      (At(upto.index).verdict != replication::EntryState::kOk ||
+      Contains(upto.index) &&
+      (At(upto.index).state != replication::EntryState::kOk ||
        At(upto.index).term == upto.term);
   if (continues) {
     const auto count = static_cast<std::ptrdiff_t>(upto.index - base_.index);
@@ -61,7 +61,7 @@ void LogImage::DropPrefix(LogPosition upto) {
   // The term of a corrupt entry is only a lower bound, copied from the entry
   // before it. Terms never decrease along a log, so raise it to upto.term.
   for (LogSlot& slot : slots_) {
-    if (slot.verdict == replication::EntryState::kOk) break;
+    if (slot.state == replication::EntryState::kOk) break;
     slot.term = std::max(slot.term, upto.term);
   }
   UpdateLastPosition();

@@ -18,8 +18,8 @@ namespace wringer::log_store {
 
 struct LogSlot {
   Term term{};
-  replication::EntryState verdict = replication::EntryState::kOk;
-  wal::RecordLocation place{};  // valid only if the entry is intact
+  replication::EntryState state = replication::EntryState::kOk;
+  wal::RecordLocation location{};  // valid only if the entry is intact
 };
 
 class LogImage {
@@ -27,7 +27,7 @@ class LogImage {
   LogPosition base() const { return base_; }
   LogPosition last() const { return last_; }
   std::size_t size() const { return slots_.size(); }
-  bool Holds(LogIndex index) const {
+  bool Contains(LogIndex index) const {
     return index > base_.index && index <= last().index;
   }
   // REQUIRES: Holds(index).

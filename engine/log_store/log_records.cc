@@ -8,7 +8,7 @@ namespace {
 void PutHeader(Writer* w, RecordKind kind, const TruncationHistory& history) {
   w->U8(static_cast<std::uint8_t>(kind));
   w->Varint(history.truncations);
-  w->Id(history.kept);
+  w->Id(history.last_kept_index);
 }
 
 void PutPosition(Writer* w, LogPosition position) {
@@ -18,8 +18,8 @@ void PutPosition(Writer* w, LogPosition position) {
 
 LogPosition GetPosition(Reader* r) {
   LogPosition position;
-  position.term = r->As<Term>();
-  position.index = r->As<LogIndex>();
+  position.term = r->ReadId<Term>();
+  position.index = r->ReadId<LogIndex>();
   return position;
 }
 
@@ -58,7 +58,7 @@ std::optional<LogRecord> DecodeRecord(Slice bytes) {
   LogRecord out;
   out.kind = r.Enum(RecordKind::kState);
   out.history.truncations = r.Varint();
-  out.history.kept = r.As<LogIndex>();
+  out.history.last_kept_index = r.ReadId<LogIndex>();
   bool known = true;
   switch (out.kind) {
     case RecordKind::kEntry:

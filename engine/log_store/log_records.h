@@ -28,7 +28,7 @@ namespace wringer::log_store {
 
 struct TruncationHistory {
   std::uint64_t truncations = 0;
-  LogIndex kept{};
+  LogIndex last_kept_index{};
   bool operator==(const TruncationHistory&) const = default;
 };
 

@@ -56,10 +56,10 @@ void LogReplay::OnEntry(const LogRecord& record,
   while (image_.last().term > record.last.term) {
     TruncateTo(image_.last().index.prev());
   }
-  FillTo(index.prev());
+  FillWithCorruptEntries(index.prev());
   // Ignore the entry if its index is too far ahead to be right.
   if (index != image_.last().index.next()) return;
-  image_.Append({.term = record.last.term, .place = place});
+  image_.Append({.term = record.last.term, .location = place});
   entries_.push_back({.entry = {.term = record.last.term,
                                 .index = index,
                                 .kind = record.entry_kind,
@@ -76,7 +76,7 @@ void LogReplay::OnSegmentEnd() {
 
 void LogReplay::OnTruncate(const LogRecord& record) {
   ResolveGap(record);
-  FillTo(record.last.index);
+  FillWithCorruptEntries(record.last.index);
   TruncateTo(std::max(record.last.index, image_.base().index));
 }
 
@@ -101,7 +101,7 @@ void LogReplay::OnState(const LogRecord& record) {
   entries_.erase(entries_.begin(),
                  entries_.begin() + static_cast<std::ptrdiff_t>(dropped));
   if (image_.size() == 0) entries_.clear();
-  FillTo(record.last.index);
+  FillWithCorruptEntries(record.last.index);
   TruncateTo(std::max(record.last.index, image_.base().index));
 }
 
@@ -119,10 +119,10 @@ void LogReplay::ResolveGap(const LogRecord& record) {
   const bool one = record.history.truncations == expected + 1 &&
                    record.kind != RecordKind::kTruncate;
   const LogIndex base = image_.base().index;
-  TruncateTo(one ? std::max(record.history.kept, base) : base);
+  TruncateTo(one ? std::max(record.history.last_kept_index, base) : base);
 }
 
-void LogReplay::FillTo(LogIndex until) {
+void LogReplay::FillWithCorruptEntries(LogIndex until) {
   image_.AppendCorrupt(until, in_gap_ ? gap_state_ : EntryState::kMissing);
   while (entries_.size() < image_.size()) {
     const LogIndex index = image_.base().index + (entries_.size() + 1);
@@ -143,12 +143,12 @@ void LogReplay::Finish() {
   // The number of entries lost at the very end is unknown. Mark at least the
   // next one as corrupt.
   end_lost_ = in_gap_;
-  if (in_gap_) FillTo(image_.last().index.next());
+  if (in_gap_) FillWithCorruptEntries(image_.last().index.next());
   in_gap_ = false;
   if (!WR_MUTANT(kLogTruncateAtCorrupt)) return;
   end_lost_ = false;
-  for (LogIndex i = image_.base().index.next(); image_.Holds(i); ++i) {
-    if (image_.At(i).verdict != EntryState::kOk) TruncateTo(i.prev());
+  for (LogIndex i = image_.base().index.next(); image_.Contains(i); ++i) {
+    if (image_.At(i).state != EntryState::kOk) TruncateTo(i.prev());
   }
 }
 
@@ -156,7 +156,7 @@ replication::RecoveredLog LogReplay::TakeLog() {
   WR_CHECK(entries_.size() == image_.size());
   replication::RecoveredLog log;
   log.base = image_.base();
-  log.restarted = restarted_;
+  log.was_reset = restarted_;
   log.end_lost = end_lost_;
   log.entries.reserve(entries_.size());
   for (ReplayedEntry& replayed : entries_) {
@@ -164,8 +164,8 @@ replication::RecoveredLog LogReplay::TakeLog() {
     log.entries.push_back(std::move(replayed.entry));
   }
   entries_.clear();
-  for (LogIndex i = log.base.index.next(); image_.Holds(i); ++i) {
-    if (image_.At(i).verdict == EntryState::kOk) continue;
+  for (LogIndex i = log.base.index.next(); image_.Contains(i); ++i) {
+    if (image_.At(i).state == EntryState::kOk) continue;
     WR_MARK(kLogSlotDamaged);
     log.corrupt.push_back(i);
     log.entries[i - log.base.index - 1].term = image_.At(i).term;

@@ -50,7 +50,7 @@ class LogReplay : public wal::RecordSink {
   void OnTruncate(const LogRecord& record);
   void OnState(const LogRecord& record);
   void ResolveGap(const LogRecord& record);
-  void FillTo(LogIndex until);
+  void FillWithCorruptEntries(LogIndex until);
   void TruncateTo(LogIndex after);
 
   LogImage image_;

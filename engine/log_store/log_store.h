@@ -42,23 +42,23 @@ struct LogStoreOptions {
 
 // How far the stream is durable. Both values only grow, except that `log` is
 // lowered when durable entries at the end of the log are removed.
-struct DurableMark {
+struct DurablePoint {
   LogPosition log;
   MetaVersion meta;
-  bool operator==(const DurableMark&) const = default;
+  bool operator==(const DurablePoint&) const = default;
 };
 
 class LogStoreListener {
  public:
   virtual ~LogStoreListener() = default;
   // These functions are handlers: they must not yield.
-  virtual void OnDurable(const DurableMark& mark) = 0;
+  virtual void OnDurable(const DurablePoint& mark) = 0;
   // Called when written() has changed.
   virtual void OnWritten() {}
   virtual void OnLogError(const absl::Status& status) = 0;
 };
 
-struct Recovery {
+struct RecoveryResult {
   replication::RecoveredLog log;
   replication::Meta meta;
   // How often this replica was started, including this time. Durable before
@@ -75,7 +75,7 @@ class LogStore {
   // Returns kDataLoss if only one of the meta cell and the WAL is left or no
   // copy in the meta cell is intact, and kFailedPrecondition if the files
   // belong to another node.
-  virtual absl::StatusOr<Recovery> Open(LogStoreListener* listener) = 0;
+  virtual absl::StatusOr<RecoveryResult> Open(LogStoreListener* listener) = 0;
 
   // Appends entries that directly follow last(). Does not yield.
   virtual void SubmitAppend(std::vector<replication::LogEntry>&& entries) = 0;
@@ -84,8 +84,9 @@ class LogStore {
   // Replaces the hard state. REQUIRES: its version is higher than the last one.
   virtual void SubmitMeta(replication::Meta meta) = 0;
   // Durably records that the replica's data (its state apart from the log) is
-  // lost. Open then sets RecoveredLog::blank, until the replication model has
-  // stored new hard state. Call it after the last SubmitMeta. May yield.
+  // lost. Open then sets RecoveredLog::promises_unknown, until the replication
+  // model has stored new hard state. Call it after the last SubmitMeta. May
+  // yield.
   virtual absl::Status RecordStateLost() = 0;
   // Removes the entries up to `upto`, which a durable checkpoint or snapshot
   // covers. If `upto` is beyond last(), or the intact entry there has another
@@ -102,14 +103,14 @@ class LogStore {
   virtual LogPosition last() const = 0;
   // Returns the term at `index`, which may be base(); 0 if the log lacks it.
   virtual Term TermAt(LogIndex index) const = 0;
-  virtual DurableMark durable() const = 0;
+  virtual DurablePoint durable() const = 0;
   // How far the log is in the page cache, and so survives a crash of the
   // process. At least durable().log.
   virtual LogPosition written() const = 0;
   // How far the log is protected against silent loss: if any single sector up
   // to this position were lost, recovery would detect it. At most
   // durable().log.
-  virtual LogPosition proven() const = 0;
+  virtual LogPosition loss_detectable_upto() const = 0;
 
   // Approximate size on disk of the entries after `index`.
   virtual std::uint64_t BytesAfter(LogIndex index) const = 0;
@@ -126,7 +127,7 @@ class LogStore {
                                    std::size_t max_bytes,
                                    std::vector<replication::LogEntry>* out) = 0;
   // Whether ReadEntries of [from, to] would not yield.
-  virtual bool Cached(LogIndex from, LogIndex to) const = 0;
+  virtual bool IsCached(LogIndex from, LogIndex to) const = 0;
 };
 
 std::unique_ptr<LogStore> NewLogStore(const LogStoreOptions& options,

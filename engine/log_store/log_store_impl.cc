@@ -31,26 +31,26 @@ LogStoreImpl::~LogStoreImpl() { *alive_ = false; }
 
 // ---- start ----
 
-absl::StatusOr<Recovery> LogStoreImpl::Open(LogStoreListener* listener) {
+absl::StatusOr<RecoveryResult> LogStoreImpl::Open(LogStoreListener* listener) {
   WR_CHECK(listener != nullptr);
   WR_CHECK(listener_ == nullptr);
   listener_ = listener;
-  WR_RETURN_IF_ERROR(OpenCell());
+  WR_RETURN_IF_ERROR(OpenMetaCell());
   LogReplay replay;
-  WR_ASSIGN_OR_RETURN(const wal::Recovered found, OpenWal(&replay));
+  WR_ASSIGN_OR_RETURN(const wal::RecoveredWal found, OpenWal(&replay));
   replay.Finish();
   image_ = replay.image();
   history_ = replay.history();
-  Recovery recovery;
+  RecoveryResult recovery;
   recovery.log = replay.TakeLog();
   recovery.log.torn_bytes = found.torn_bytes;
   WR_RETURN_IF_ERROR(IncrementIncarnation());
-  recovery.log.blank = meta_.lost_data || meta_.copied;
+  recovery.log.promises_unknown = meta_.lost_data || meta_.restored_from_copy;
   recovery.meta = meta_.meta;
   recovery.incarnation = meta_.incarnation;
   durable_ = {.log = image_.last(), .meta = meta_.meta.version};
-  written_ = proven_ = durable_.log;
-  wal_.Submit(wal::Promise::kBuffered, SegmentPreamble());
+  written_ = loss_detectable_upto_ = durable_.log;
+  wal_.Submit(wal::RecordDurability::kBuffered, SegmentPreamble());
   const std::size_t warm =
       std::min(options_.cached_entries, recovery.log.entries.size());
   cache_.assign(recovery.log.entries.end() - static_cast<std::ptrdiff_t>(warm),
@@ -58,11 +58,11 @@ absl::StatusOr<Recovery> LogStoreImpl::Open(LogStoreListener* listener) {
   return recovery;
 }
 
-absl::Status LogStoreImpl::OpenCell() {
+absl::Status LogStoreImpl::OpenMetaCell() {
   WR_RETURN_IF_ERROR(wal::MakeDirectories(env_->files, options_.directory));
   WR_ASSIGN_OR_RETURN(
-      cell_, MetaCell::Open(env_->files, options_.directory + "/meta"));
-  meta_ = cell_->contents();
+      meta_cell_, MetaCell::Open(env_->files, options_.directory + "/meta"));
+  meta_ = meta_cell_->contents();
   const NodeId owner = meta_.node;
   if (owner == NodeId{} || owner == env_->self) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
@@ -70,14 +70,14 @@ absl::Status LogStoreImpl::OpenCell() {
       ", but this is ", NodeName(env_->self), ": give each node its own disk"));
 }
 
-absl::StatusOr<wal::Recovered> LogStoreImpl::OpenWal(LogReplay* replay) {
+absl::StatusOr<wal::RecoveredWal> LogStoreImpl::OpenWal(LogReplay* replay) {
   std::optional<wal::WalId> expected;
   if (meta_.wal != wal::WalId{}) expected = meta_.wal;
-  WR_ASSIGN_OR_RETURN(wal::Recovered found, wal_.Open(replay, expected));
+  WR_ASSIGN_OR_RETURN(wal::RecoveredWal found, wal_.Open(replay, expected));
   const bool has_wal = !found.segments.empty();
   // Open creates the meta cell before the WAL, and increments the incarnation
   // after both. So each of the following states means that files were lost.
-  if (cell_->created() && has_wal) {
+  if (meta_cell_->created() && has_wal) {
     return absl::DataLossError(
         "log store: the WAL exists, but its meta cell is missing");
   }
@@ -95,15 +95,15 @@ absl::Status LogStoreImpl::IncrementIncarnation() {
   const bool empty = meta_.incarnation == Incarnation{};
   meta_.lost_data |= empty && !options_.bootstrap;
   const std::string restored =
-      absl::StrCat(options_.directory, "/", kRestoredName);
+      absl::StrCat(options_.directory, "/", kRestoredMarkerFile);
   const absl::Status found = env_->files->Stat(restored).status();
   if (!found.ok() && !absl::IsNotFound(found)) return found;
   const bool copied = found.ok();
-  meta_.copied |= copied && !empty;
+  meta_.restored_from_copy |= copied && !empty;
   ++meta_.incarnation;
   meta_.wal = wal_.id();
   meta_.node = env_->self;
-  const absl::Status put = cell_->Put(meta_);
+  const absl::Status put = meta_cell_->Put(meta_);
   return put.ok() && copied ? env_->files->Remove(restored) : put;
 }
 
@@ -118,12 +118,12 @@ void LogStoreImpl::SubmitAppend(std::vector<LogEntry>&& entries) {
     scratch_.clear();
     EncodeEntryHeader(history_, entry, &scratch_);
     const wal::RecordLocation place =
-        wal_.Submit(wal::Promise::kDurable, scratch_, entry.payload);
-    image_.Append({.term = entry.term, .place = place});
+        wal_.Submit(wal::RecordDurability::kDurable, scratch_, entry.payload);
+    image_.Append({.term = entry.term, .location = place});
     cache_.push_back(std::move(entry));
     end = place.end;
   }
-  Promise(end, image_.last());
+  TrackPendingWrite(end, image_.last());
 }
 
 void LogStoreImpl::SubmitTruncateSuffix(LogIndex after) {
@@ -133,15 +133,16 @@ void LogStoreImpl::SubmitTruncateSuffix(LogIndex after) {
   image_.TruncateSuffix(after);
   cache_.resize(cache_.size() -
                 std::min<std::uint64_t>(dropped, cache_.size()));
-  history_ = {.truncations = history_.truncations + 1, .kept = after};
+  history_ = {.truncations = history_.truncations + 1,
+              .last_kept_index = after};
   LowerDurableTo(image_.last());
   LogPosition kept = image_.last();
   if (kept != image_.base() && WR_MUTANT(kLogRecordsDeeperCut)) {
     kept = {image_.TermAt(kept.index.prev()), kept.index.prev()};
   }
-  const wal::RecordLocation place =
-      wal_.Submit(wal::Promise::kDurable, EncodeTruncate(history_, kept));
-  Promise(place.end, image_.last());
+  const wal::RecordLocation place = wal_.Submit(wal::RecordDurability::kDurable,
+                                                EncodeTruncate(history_, kept));
+  TrackPendingWrite(place.end, image_.last());
 }
 
 void LogStoreImpl::SubmitMeta(replication::Meta meta) {
@@ -150,8 +151,8 @@ void LogStoreImpl::SubmitMeta(replication::Meta meta) {
   if (latched_) return;
   meta_.meta = std::move(meta);
   meta_.lost_data = false;
-  meta_.copied = false;
-  wal_.SubmitAction([this, alive = alive_, cell = cell_,
+  meta_.restored_from_copy = false;
+  wal_.SubmitAction([this, alive = alive_, cell = meta_cell_,
                      contents = meta_]() -> absl::Status {
     const absl::Status put = cell->Put(contents);
     if (*alive && put.ok()) OnMetaDurable(contents.meta.version);
@@ -166,7 +167,7 @@ absl::Status LogStoreImpl::RecordStateLost() {
     env_->fibers->Sleep(kMillisecond);
   }
   meta_.lost_data = true;
-  return cell_->Put(meta_);
+  return meta_cell_->Put(meta_);
 }
 
 void LogStoreImpl::SubmitDropPrefix(LogPosition upto) {
@@ -178,24 +179,26 @@ void LogStoreImpl::SubmitDropPrefix(LogPosition upto) {
   if (image_.size() == 0 && before > 0 && old_last != upto) {
     // The old log was replaced, not shortened. Count it as a truncation of all
     // entries, so that replay removes them.
-    history_ = {.truncations = history_.truncations + 1, .kept = LogIndex{}};
+    history_ = {.truncations = history_.truncations + 1,
+                .last_kept_index = LogIndex{}};
   }
   while (cache_.size() > image_.size()) cache_.pop_front();
   if (old_last.index > image_.last().index) LowerDurableTo(image_.last());
   const wal::RecordLocation place =
-      wal_.Submit(wal::Promise::kDurable, SegmentPreamble());
-  Promise(place.end, image_.last(), /*drop=*/true);
+      wal_.Submit(wal::RecordDurability::kDurable, SegmentPreamble());
+  TrackPendingWrite(place.end, image_.last(), /*drop=*/true);
 }
 
 void LogStoreImpl::SubmitRestart(LogPosition base) {
   if (latched_) return;
   image_.Restart(base);
   cache_.clear();
-  history_ = {.truncations = history_.truncations + 1, .kept = LogIndex{}};
+  history_ = {.truncations = history_.truncations + 1,
+              .last_kept_index = LogIndex{}};
   LowerDurableTo(LogPosition{});
   const wal::RecordLocation place =
-      wal_.Submit(wal::Promise::kDurable, SegmentPreamble());
-  Promise(place.end, base, /*drop=*/true);
+      wal_.Submit(wal::RecordDurability::kDurable, SegmentPreamble());
+  TrackPendingWrite(place.end, base, /*drop=*/true);
 }
 
 std::string LogStoreImpl::SegmentPreamble() {
@@ -204,59 +207,61 @@ std::string LogStoreImpl::SegmentPreamble() {
 
 // ---- reports to the listener ----
 
-void LogStoreImpl::Promise(Lsn end, LogPosition log, bool drop) {
-  pending_.push_back({.end = end, .log = log, .drop = drop});
+void LogStoreImpl::TrackPendingWrite(Lsn end, LogPosition log, bool drop) {
+  pending_.push_back({.wal_end = end, .log_end = log, .drops_prefix = drop});
 }
 
 // Lowers every reported or pending log position to at most `position`.
 void LogStoreImpl::LowerDurableTo(LogPosition position) {
   if (durable_.log.index > position.index) durable_.log = position;
   if (written_.index > position.index) written_ = position;
-  if (proven_.index > position.index) proven_ = position;
-  for (auto* queue : {&pending_, &unproven_}) {
-    for (Pending& p : *queue) {
-      if (p.log.index > position.index) p.log = position;
+  if (loss_detectable_upto_.index > position.index)
+    loss_detectable_upto_ = position;
+  for (auto* queue : {&pending_, &not_yet_detectable_}) {
+    for (PendingWrite& p : *queue) {
+      if (p.log_end.index > position.index) p.log_end = position;
     }
   }
 }
 
 void LogStoreImpl::OnWritten(Lsn end) {
-  const std::size_t before = pending_written_;
-  while (pending_written_ < pending_.size() &&
-         pending_[pending_written_].end <= end) {
-    written_ = pending_[pending_written_++].log;
+  const std::size_t before = pending_written_count_;
+  while (pending_written_count_ < pending_.size() &&
+         pending_[pending_written_count_].wal_end <= end) {
+    written_ = pending_[pending_written_count_++].log_end;
   }
-  if (pending_written_ != before) listener_->OnWritten();
+  if (pending_written_count_ != before) listener_->OnWritten();
 }
 
 void LogStoreImpl::OnDurable(Lsn end) {
-  const DurableMark before = durable_;
+  const DurablePoint before = durable_;
   bool reached = false;
   bool drop = false;
-  while (!pending_.empty() && pending_.front().end <= end) {
-    durable_.log = pending_.front().log;
-    drop |= pending_.front().drop;
+  while (!pending_.empty() && pending_.front().wal_end <= end) {
+    durable_.log = pending_.front().log_end;
+    drop |= pending_.front().drops_prefix;
     pending_.pop_front();
-    if (pending_written_ > 0) --pending_written_;
+    if (pending_written_count_ > 0) --pending_written_count_;
     reached = true;
   }
   if (!reached) return;
-  // Without syncs, wal_.proven() never advances, so `unproven_` would grow
-  // forever.
+  // Without syncs, wal_.loss_detectable_lsn() never advances, so
+  // `not_yet_detectable_` would grow forever.
   if (options_.wal.sync != wal::SyncPolicy::kNone) {
-    unproven_.push_back({.end = end, .log = durable_.log});
-    AdvanceProven();
+    not_yet_detectable_.push_back({.wal_end = end, .log_end = durable_.log});
+    AdvanceLossDetectable();
   }
   EvictCache();
   if (drop && !WR_PLANTED(kWalKeepsSegments)) DropSegments();
   if (durable_ != before || drop) listener_->OnDurable(durable_);
 }
 
-void LogStoreImpl::AdvanceProven() {
-  const Lsn proven = wal_.proven();
-  while (!unproven_.empty() && unproven_.front().end <= proven) {
-    proven_ = unproven_.front().log;
-    unproven_.pop_front();
+void LogStoreImpl::AdvanceLossDetectable() {
+  const Lsn proven = wal_.loss_detectable_lsn();
+  while (!not_yet_detectable_.empty() &&
+         not_yet_detectable_.front().wal_end <= proven) {
+    loss_detectable_upto_ = not_yet_detectable_.front().log_end;
+    not_yet_detectable_.pop_front();
   }
 }
 
@@ -270,7 +275,7 @@ void LogStoreImpl::OnWalError(const absl::Status& status) {
   if (latched_) return;
   latched_ = true;
   pending_.clear();
-  pending_written_ = 0;
+  pending_written_count_ = 0;
   listener_->OnLogError(status);
 }
 
@@ -283,14 +288,15 @@ void LogStoreImpl::EvictCache() {
 
 // Removes the WAL segments that hold none of the remaining entries.
 void LogStoreImpl::DropSegments() {
-  for (LogIndex i = image_.base().index.next(); image_.Holds(i); ++i) {
+  for (LogIndex i = image_.base().index.next(); image_.Contains(i); ++i) {
     const LogSlot& slot = image_.At(i);
-    if (slot.verdict != EntryState::kOk) continue;
+    if (slot.state != EntryState::kOk) continue;
     const bool beyond = WR_PLANTED(kWalDropsLiveSegment);
-    wal_.SubmitDropBefore(slot.place.end - (beyond ? 0 : slot.place.size));
+    wal_.SubmitDropBefore(slot.location.end -
+                          (beyond ? 0 : slot.location.size));
     return;
   }
-  wal_.SubmitDropBefore(wal_.durable());
+  wal_.SubmitDropBefore(wal_.durable_lsn());
 }
 
 // ---- reading ----
@@ -298,18 +304,18 @@ void LogStoreImpl::DropSegments() {
 std::uint64_t LogStoreImpl::BytesAfter(LogIndex index) const {
   // Skip corrupt entries: their position in the WAL is unknown.
   const auto intact = [this](LogIndex i) {
-    return image_.At(i).verdict == EntryState::kOk;
+    return image_.At(i).state == EntryState::kOk;
   };
   LogIndex first = std::max(index, image_.base().index).next();
   LogIndex last = image_.last().index;
   while (first < last && !intact(first)) ++first;
   while (first < last && !intact(last)) last = last.prev();
   if (first > last || !intact(first) || !intact(last)) return 0;
-  const wal::RecordLocation& from = image_.At(first).place;
-  return image_.At(last).place.end.value() - (from.end.value() - from.size);
+  const wal::RecordLocation& from = image_.At(first).location;
+  return image_.At(last).location.end.value() - (from.end.value() - from.size);
 }
 
-bool LogStoreImpl::Cached(LogIndex from, LogIndex to) const {
+bool LogStoreImpl::IsCached(LogIndex from, LogIndex to) const {
   return from <= to && InCache(from) && InCache(to);
 }
 
@@ -327,8 +333,8 @@ absl::Status LogStoreImpl::ReadEntries(LogIndex from, LogIndex to,
   WR_CHECK(to <= image_.last().index);
   std::size_t bytes = 0;
   while (from <= to && (out->empty() || bytes < max_bytes)) {
-    if (!image_.Holds(from)) break;  // removed while we were reading
-    if (image_.At(from).verdict != EntryState::kOk) {
+    if (!image_.Contains(from)) break;  // removed while we were reading
+    if (image_.At(from).state != EntryState::kOk) {
       if (!out->empty()) break;
       return absl::DataLossError(
           absl::StrCat("log entry ", from.value(), " is corrupt"));
@@ -352,21 +358,21 @@ absl::Status LogStoreImpl::ReadFromSegment(LogIndex from, LogIndex to,
                                            std::vector<LogEntry>* out) {
   // Copy the slots first: the log may change during the read.
   std::vector<LogSlot> run;
-  for (LogIndex i = from; i <= to && image_.Holds(i) && !InCache(i); ++i) {
+  for (LogIndex i = from; i <= to && image_.Contains(i) && !InCache(i); ++i) {
     const LogSlot& slot = image_.At(i);
-    if (slot.verdict != EntryState::kOk) break;
+    if (slot.state != EntryState::kOk) break;
     if (!run.empty()) {
-      const wal::RecordLocation& first = run.front().place;
-      if (slot.place.segment != first.segment) break;
+      const wal::RecordLocation& first = run.front().location;
+      if (slot.location.segment != first.segment) break;
       const std::uint64_t span =
-          slot.place.offset + slot.place.size - first.offset;
+          slot.location.offset + slot.location.size - first.offset;
       if (span > max_bytes) break;
     }
     run.push_back(slot);
   }
   WR_CHECK(!run.empty());
-  const wal::RecordLocation first = run.front().place;
-  const wal::RecordLocation last = run.back().place;
+  const wal::RecordLocation first = run.front().location;
+  const wal::RecordLocation last = run.back().location;
   WR_ASSIGN_OR_RETURN(const std::shared_ptr<env::File> file,
                       OpenSegment(first.segment));
   std::string bytes;
@@ -374,10 +380,10 @@ absl::Status LogStoreImpl::ReadFromSegment(LogIndex from, LogIndex to,
       first.offset, last.offset + last.size - first.offset, &bytes));
   const wal::SegmentIdentity identity(wal_.id(), first.segment);
   for (const LogSlot& slot : run) {
-    const std::uint64_t at = slot.place.offset - first.offset;
+    const std::uint64_t at = slot.location.offset - first.offset;
     const Slice rest =
         Slice(bytes).substr(std::min<std::uint64_t>(at, bytes.size()));
-    const auto raw = wal::ParseRecord(identity, slot.place.offset, rest);
+    const auto raw = wal::ParseRecord(identity, slot.location.offset, rest);
     const auto record =
         raw.has_value() ? DecodeRecord(raw->payload) : std::nullopt;
     if (!record.has_value() || record->kind != RecordKind::kEntry ||
@@ -396,12 +402,13 @@ absl::Status LogStoreImpl::ReadFromSegment(LogIndex from, LogIndex to,
 
 absl::StatusOr<std::shared_ptr<env::File>> LogStoreImpl::OpenSegment(
     wal::SegmentNumber number) {
-  if (open_file_ != nullptr && open_number_ == number) return open_file_;
+  if (open_segment_file_ != nullptr && open_segment_number_ == number)
+    return open_segment_file_;
   WR_ASSIGN_OR_RETURN(
       std::shared_ptr<env::File> file,
       env_->files->Open(wal_.SegmentPathOf(number), {.read_only = true}));
-  open_file_ = file;
-  open_number_ = number;
+  open_segment_file_ = file;
+  open_segment_number_ = number;
   return file;
 }
 

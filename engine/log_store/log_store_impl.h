@@ -30,7 +30,7 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   LogStoreImpl(const LogStoreOptions& options, env::Env* env);
   ~LogStoreImpl() override;
 
-  absl::StatusOr<Recovery> Open(LogStoreListener* listener) override;
+  absl::StatusOr<RecoveryResult> Open(LogStoreListener* listener) override;
 
   void SubmitAppend(std::vector<replication::LogEntry>&& entries) override;
   void SubmitTruncateSuffix(LogIndex after) override;
@@ -42,9 +42,11 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   LogPosition base() const override { return image_.base(); }
   LogPosition last() const override { return image_.last(); }
   Term TermAt(LogIndex index) const override { return image_.TermAt(index); }
-  DurableMark durable() const override { return durable_; }
+  DurablePoint durable() const override { return durable_; }
   LogPosition written() const override { return written_; }
-  LogPosition proven() const override { return proven_; }
+  LogPosition loss_detectable_upto() const override {
+    return loss_detectable_upto_;
+  }
   std::uint64_t BytesAfter(LogIndex index) const override;
   std::uint64_t bytes_written() const override {
     return wal_.stats().bytes_written;
@@ -52,14 +54,15 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
 
   absl::Status ReadEntries(LogIndex from, LogIndex to, std::size_t max_bytes,
                            std::vector<replication::LogEntry>* out) override;
-  bool Cached(LogIndex from, LogIndex to) const override;
+  bool IsCached(LogIndex from, LogIndex to) const override;
 
  private:
-  // The log is durable up to `log` once the WAL is durable up to `end`.
-  struct Pending {
-    Lsn end;
-    LogPosition log;
-    bool drop = false;  // a prefix was dropped, so segments can be removed
+  // The log is durable up to `log_end` once the WAL is durable up to `wal_end`.
+  struct PendingWrite {
+    Lsn wal_end;
+    LogPosition log_end;
+    // A prefix was dropped, so segments can be removed.
+    bool drops_prefix = false;
   };
 
   // WalListener.
@@ -68,13 +71,13 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   void OnWalError(const absl::Status& status) override;
   std::string SegmentPreamble() override;
 
-  absl::Status OpenCell();
-  absl::StatusOr<wal::Recovered> OpenWal(class LogReplay* replay);
+  absl::Status OpenMetaCell();
+  absl::StatusOr<wal::RecoveredWal> OpenWal(class LogReplay* replay);
   absl::Status IncrementIncarnation();
   void OnMetaDurable(MetaVersion version);
-  void Promise(Lsn end, LogPosition log, bool drop = false);
+  void TrackPendingWrite(Lsn end, LogPosition log, bool drop = false);
   void LowerDurableTo(LogPosition position);
-  void AdvanceProven();
+  void AdvanceLossDetectable();
   void EvictCache();
   void DropSegments();
 
@@ -96,7 +99,7 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   LogStoreListener* listener_ = nullptr;
   // Tells queued WAL actions whether this object still exists.
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  std::shared_ptr<MetaCell> cell_;
+  std::shared_ptr<MetaCell> meta_cell_;
   wal::Wal wal_;
   bool latched_ = false;
 
@@ -107,20 +110,21 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
 
   // durable_ and written_ are the values last reported to the listener.
   // `pending_` is ordered by LSN.
-  DurableMark durable_;
+  DurablePoint durable_;
   LogPosition written_;
-  FlatQueue<Pending> pending_;
+  FlatQueue<PendingWrite> pending_;
   // Number of elements at the front of pending_ that are already written.
-  std::size_t pending_written_ = 0;
-  LogPosition proven_;
-  FlatQueue<Pending> unproven_;  // durable, but not yet covered by proven()
+  std::size_t pending_written_count_ = 0;
+  LogPosition loss_detectable_upto_;
+  // Durable, but not yet covered by loss_detectable_upto().
+  FlatQueue<PendingWrite> not_yet_detectable_;
 
   // The last entries of the log, without gaps: all that are not yet durable,
   // and up to cached_entries durable ones.
   std::deque<replication::LogEntry> cache_;
   // The segment file that was read last.
-  wal::SegmentNumber open_number_;
-  std::shared_ptr<env::File> open_file_;
+  wal::SegmentNumber open_segment_number_;
+  std::shared_ptr<env::File> open_segment_file_;
   std::string scratch_;
 };
 

@@ -33,7 +33,7 @@ std::uint32_t CopyCrc(Slice path, std::uint32_t copy, Slice payload) {
 std::string EncodeMetaCopy(const MetaCopyLocation& place,
                            std::uint64_t generation,
                            const MetaContents& contents) {
-  WR_CHECK(place.copy < kMetaCopies);
+  WR_CHECK(place.copy_index < kMetaCopies);
   WR_CHECK(contents.meta.bytes.size() <= kMetaBytesMax);
   std::string payload;
   Writer p(&payload);
@@ -42,7 +42,7 @@ std::string EncodeMetaCopy(const MetaCopyLocation& place,
   p.U64(contents.wal.value());
   p.U32(contents.node.value());
   p.U8(std::uint8_t((contents.lost_data ? kLostDataFlag : 0) |
-                    (contents.copied ? kRestoredCopyFlag : 0)));
+                    (contents.restored_from_copy ? kRestoredCopyFlag : 0)));
   p.U64(contents.meta.version.value());
   p.Raw(contents.meta.bytes);
   p.Flush();
@@ -51,7 +51,7 @@ std::string EncodeMetaCopy(const MetaCopyLocation& place,
   w.U64(kMetaMagic);
   w.U32(kMetaFormatVersion);
   w.U32(static_cast<std::uint32_t>(payload.size()));
-  w.U32(CopyCrc(place.path, place.copy, payload));
+  w.U32(CopyCrc(place.path, place.copy_index, payload));
   w.Raw(payload);
   w.Flush();
   WR_CHECK(bytes.size() <= kMetaCopyBytes);
@@ -72,7 +72,7 @@ std::optional<MetaCopy> DecodeMetaCopy(const MetaCopyLocation& place,
   const bool known =
       version >= kVersionWithoutPath && version <= kMetaFormatVersion;
   if (!r.ok() || magic != kMetaMagic || !known ||
-      crc != CopyCrc(path, place.copy, payload)) {
+      crc != CopyCrc(path, place.copy_index, payload)) {
     return std::nullopt;
   }
   Reader p(payload);
@@ -83,7 +83,7 @@ std::optional<MetaCopy> DecodeMetaCopy(const MetaCopyLocation& place,
   if (version > kVersionWithoutNode) out.contents.node = NodeId(p.U32());
   const std::uint8_t flags = p.U8();
   out.contents.lost_data = (flags & kLostDataFlag) != 0;
-  out.contents.copied = (flags & kRestoredCopyFlag) != 0;
+  out.contents.restored_from_copy = (flags & kRestoredCopyFlag) != 0;
   out.contents.meta.version = MetaVersion(p.U64());
   const Slice meta = p.Raw(p.remaining());
   if (!p.done()) return std::nullopt;

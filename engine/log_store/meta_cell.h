@@ -45,8 +45,8 @@ namespace wringer::log_store {
 // from a copy, which may be old. The contents of the files do not show this. So
 // the process that starts the replica detects the copy
 // (engine/server/daemon/data_dir.h) and creates this file. The next start
-// sets `copied` in the cell and removes the file.
-inline constexpr char kRestoredName[] = "restored";
+// sets `restored_from_copy` in the cell and removes the file.
+inline constexpr char kRestoredMarkerFile[] = "restored";
 
 inline constexpr std::uint64_t kMetaCopyBytes = 4096;
 inline constexpr std::uint64_t kMetaCopies = 4;
@@ -59,11 +59,11 @@ struct MetaContents {
   wal::WalId wal{};
   NodeId node{};  // the node that wrote the cell; 0: unknown
   // `lost_data`: the disk was empty although LogStoreOptions::bootstrap was not
-  // set, or the replica's data is lost. `copied`: the disk was restored from a
-  // copy. Both flags stay set until the replication model stores new hard
-  // state, which shows that the model has handled them.
+  // set, or the replica's data is lost. `restored_from_copy`: the disk was
+  // restored from a copy. Both flags stay set until the replication model
+  // stores new hard state, which shows that the model has handled them.
   bool lost_data = false;
-  bool copied = false;
+  bool restored_from_copy = false;
   replication::Meta meta{};
   bool operator==(const MetaContents&) const = default;
 };
@@ -71,7 +71,7 @@ struct MetaContents {
 // Where a copy is stored.
 struct MetaCopyLocation {
   std::string path;
-  std::uint32_t copy = 0;  // less than kMetaCopies
+  std::uint32_t copy_index = 0;  // less than kMetaCopies
 };
 // Encodes one copy as exactly kMetaCopyBytes bytes. REQUIRES:
 // contents.meta.bytes.size() <= kMetaBytesMax.

@@ -23,19 +23,19 @@ void FiberScope::Close() {
 
 void FiberScope::AwaitEnd() {
   WR_CHECK(closed_);
-  while (running_ > 0) ended_.Wait();
+  while (running_fibers_ > 0) end_waiters_.Wait();
 }
 
-void FiberScope::OnEnd() {
-  if (--running_ == 0) ended_.WakeAll();
+void FiberScope::OnFiberEnd() {
+  if (--running_fibers_ == 0) end_waiters_.WakeAll();
 }
 
 env::FiberId FiberScope::Spawn(Slice name, absl::AnyInvocable<void()> body) {
   if (closed_) return env::FiberId{};
-  return fibers_->Spawn(
-      name, [this, running = Running(this), body = std::move(body)]() mutable {
-        if (!closed_) body();
-      });
+  return fibers_->Spawn(name, [this, running = RunningFiberGuard(this),
+                               body = std::move(body)]() mutable {
+    if (!closed_) body();
+  });
 }
 
 void FiberScope::Sleep(Nanos d) {
@@ -62,17 +62,17 @@ env::TimerId FiberScope::ArmTimer(Nanos d, env::TimerTarget* target,
                                   std::uint64_t cookie) {
   if (closed_) return env::TimerId{};
   std::size_t slot = timers_.size();
-  if (free_.empty()) {
+  if (free_timer_slots_.empty()) {
     timers_.emplace_back();
   } else {
-    slot = free_.back();
-    free_.pop_back();
+    slot = free_timer_slots_.back();
+    free_timer_slots_.pop_back();
   }
   WR_CHECK(slot < std::size_t{1} << kSlotBits);
-  const std::uint64_t number = ++last_timer_;
+  const std::uint64_t number = ++last_timer_generation_;
   timers_[slot] = {.target = target,
                    .cookie = cookie,
-                   .number = number,
+                   .generation = number,
                    .id = fibers_->ArmTimer(d, this, slot)};
   return env::TimerId{number << kSlotBits | slot};
 }
@@ -82,17 +82,17 @@ bool FiberScope::CancelTimer(env::TimerId id) {
   if (closed_ || slot >= timers_.size()) return false;
   Timer& timer = timers_[slot];
   const bool armed =
-      timer.target != nullptr && timer.number == id.value() >> kSlotBits;
+      timer.target != nullptr && timer.generation == id.value() >> kSlotBits;
   if (!armed) return false;
   timer.target = nullptr;
-  free_.push_back(slot);
+  free_timer_slots_.push_back(slot);
   return fibers_->CancelTimer(timer.id);
 }
 
 void FiberScope::OnTimer(std::uint64_t slot) {
   const Timer timer = timers_[slot];
   timers_[slot].target = nullptr;
-  free_.push_back(slot);
+  free_timer_slots_.push_back(slot);
   timer.target->OnTimer(timer.cookie);
 }
 

@@ -26,7 +26,8 @@ namespace wringer::node {
 class FiberScope final : public env::Fibers, private env::TimerTarget {
  public:
   // `fibers` must outlive the scope.
-  explicit FiberScope(env::Fibers* fibers) : fibers_(fibers), ended_(fibers) {}
+  explicit FiberScope(env::Fibers* fibers)
+      : fibers_(fibers), end_waiters_(fibers) {}
   FiberScope(const FiberScope&) = delete;
   FiberScope& operator=(const FiberScope&) = delete;
 
@@ -51,18 +52,20 @@ class FiberScope final : public env::Fibers, private env::TimerTarget {
   struct Timer {
     env::TimerTarget* target = nullptr;  // null: not armed
     std::uint64_t cookie = 0;
-    std::uint64_t number = 0;  // differs for each use of the slot
-    env::TimerId id{};         // the timer's id in `fibers_`
+    std::uint64_t generation = 0;  // differs for each use of the slot
+    env::TimerId id{};             // the timer's id in `fibers_`
   };
   // Counts a running fiber. It is destroyed together with the fiber's function.
-  class Running {
+  class RunningFiberGuard {
    public:
-    explicit Running(FiberScope* scope) : scope_(scope) { ++scope->running_; }
-    Running(Running&& other) noexcept
+    explicit RunningFiberGuard(FiberScope* scope) : scope_(scope) {
+      ++scope->running_fibers_;
+    }
+    RunningFiberGuard(RunningFiberGuard&& other) noexcept
         : scope_(std::exchange(other.scope_, nullptr)) {}
-    Running& operator=(Running&&) = delete;
-    ~Running() {
-      if (scope_ != nullptr) scope_->OnEnd();
+    RunningFiberGuard& operator=(RunningFiberGuard&&) = delete;
+    ~RunningFiberGuard() {
+      if (scope_ != nullptr) scope_->OnFiberEnd();
     }
 
    private:
@@ -70,19 +73,19 @@ class FiberScope final : public env::Fibers, private env::TimerTarget {
   };
 
   void OnTimer(std::uint64_t slot) override;
-  void OnEnd();
+  void OnFiberEnd();
   void ExitIfClosed() {
     if (closed_) fibers_->Exit();
   }
 
   env::Fibers* const fibers_;
   bool closed_ = false;
-  std::size_t running_ = 0;
+  std::size_t running_fibers_ = 0;
   std::set<env::FiberId> parked_;
   std::vector<Timer> timers_;
-  std::vector<std::size_t> free_;  // slots of timers_
-  std::uint64_t last_timer_ = 0;
-  env::WaitQueue ended_;
+  std::vector<std::size_t> free_timer_slots_;  // slots of timers_
+  std::uint64_t last_timer_generation_ = 0;
+  env::WaitQueue end_waiters_;
 };
 
 }  // namespace wringer::node

@@ -31,25 +31,25 @@ class MemberReplacer {
 
  private:
   // Returns one row for every group, even if its members never changed.
-  std::vector<shard::GroupMembers> Rows() const;
-  std::vector<shard::NodeState> Nodes() const;
-  static bool ReplacesDead(const shard::GroupMembers& row,
-                           const std::vector<shard::NodeState>& nodes);
-  void Write(const shard::GroupMembers& row);
+  std::vector<shard::GroupMembers> MembersOfAllGroups() const;
+  std::vector<shard::NodeState> NodeStates() const;
+  static bool ReplacesDeadMember(const shard::GroupMembers& row,
+                                 const std::vector<shard::NodeState>& nodes);
+  void WriteMembers(const shard::GroupMembers& row);
 
   const ShardManagerOptions& options_;
   const env::Env* const env_;
   client::ShardedClient* const client_;
-  const Nanos began_;
+  const Nanos started_at_;
   Nanos next_poll_;
-  std::map<NodeId, Nanos> reported_;  // when each node last reported
+  std::map<NodeId, Nanos> last_report_at_;  // when each node last reported
   std::map<GroupId, shard::GroupReport> reports_;  // newest per group
   // Groups in which a dead member is being replaced.
-  std::set<GroupId> replacing_;
+  std::set<GroupId> groups_in_replacement_;
   // True while a directory change is in flight. Only one is allowed, because
   // more would queue up and delay moves of shards. Shared with the change's
   // callback, which may outlive this replacer.
-  std::shared_ptr<bool> writing_ = std::make_shared<bool>(false);
+  std::shared_ptr<bool> change_in_flight_ = std::make_shared<bool>(false);
 };
 
 }  // namespace wringer::node

@@ -20,40 +20,45 @@ namespace {
 constexpr Nanos kMaxReportInterval = 250 * kMillisecond;
 
 bool ReplacesNodes(const NodeOptions& options) {
-  return options.shards.has_value() &&
-         shard::ReplacesDeadNodes(options.shards->balancer);
+  return options.shard_manager.has_value() &&
+         shard::ReplacesDeadNodes(options.shard_manager->balancer);
 }
 
 }  // namespace
 
-Node::Node(const NodeOptions& options, env::Env* env, ObserverOf observer_of)
+Node::Node(const NodeOptions& options, env::Env* env,
+           ObserverLookup observer_of)
     : options_(options),
       env_(env),
       replicas_(options_, ReplacesNodes(options), env, std::move(observer_of),
-                [this](const Replica* directory) { OnDirectory(directory); }) {}
+                [this](const Replica* directory) {
+                  SetDirectoryReplica(directory);
+                }) {}
 
 absl::StatusOr<std::unique_ptr<Node>> Node::Create(const NodeOptions& options,
                                                    env::Env* env,
-                                                   ObserverOf observer_of) {
+                                                   ObserverLookup observer_of) {
   WR_RETURN_IF_ERROR(Validate(options));
   std::unique_ptr<Node> node(new Node(options, env, std::move(observer_of)));
   WR_RETURN_IF_ERROR(node->replicas_.Create());
-  if (options.shards.has_value()) {
-    node->shards_ = std::make_unique<ShardManager>(*node->options_.shards, env);
+  if (options.shard_manager.has_value()) {
+    node->shard_manager_ =
+        std::make_unique<ShardManager>(*node->options_.shard_manager, env);
   }
-  if (options.transactions.has_value()) {
-    node->transactions_ = std::make_unique<TxnResolver>(
-        *node->options_.transactions, env, &node->replicas_);
+  if (options.txn_resolver.has_value()) {
+    node->txn_resolver_ = std::make_unique<TxnResolver>(
+        *node->options_.txn_resolver, env, &node->replicas_);
   }
   if (!ReplacesNodes(options)) return node;
-  const ShardManagerOptions& shards = *node->options_.shards;
+  const ShardManagerOptions& shards = *node->options_.shard_manager;
   const ReplicaOptions& any = options.replicas.front();
   node->reporter_ = std::make_unique<NodeReporter>(
-      ReporterOptions{.cluster = any.cluster,
-                      .every = std::min(shard::ReportInterval(shards.balancer),
-                                        kMaxReportInterval),
-                      .directory = shards.client.directory,
-                      .joint = any.replication.raft.joint_membership},
+      ReporterOptions{
+          .cluster = any.cluster,
+          .report_interval = std::min(shard::ReportInterval(shards.balancer),
+                                      kMaxReportInterval),
+          .directory_nodes = shards.client.directory_nodes,
+          .supports_joint_consensus = any.replication.raft.joint_membership},
       env, &node->replicas_);
   return node;
 }
@@ -62,17 +67,19 @@ void Node::Boot() {
   booted_ = true;
   replicas_.Boot();
   env_->bus->SetReceiver(this);
-  if (shards_ != nullptr) shards_->SetDirectory(directory_);
+  if (shard_manager_ != nullptr)
+    shard_manager_->SetDirectory(directory_replica_);
   if (reporter_ != nullptr) reporter_->Start();
 }
 
-void Node::OnDirectory(const Replica* directory) {
-  directory_ = directory;
-  if (booted_ && shards_ != nullptr) shards_->SetDirectory(directory);
+void Node::SetDirectoryReplica(const Replica* directory) {
+  directory_replica_ = directory;
+  if (booted_ && shard_manager_ != nullptr)
+    shard_manager_->SetDirectory(directory);
 }
 
 void Node::OnReport(NodeId from, Slice body) {
-  if (shards_ != nullptr && shards_->OnReport(from, body)) return;
+  if (shard_manager_ != nullptr && shard_manager_->OnReport(from, body)) return;
   if (reporter_ != nullptr) reporter_->RespondToReport(from);
 }
 
@@ -80,29 +87,30 @@ void Node::OnMessage(NodeId from, Slice bytes) {
   ++counters_.frames;
   const ReplicaOptions& any = options_.replicas.front();
   env_->cpu->Charge(replica::Outbox::MessageCost(any.cpu, bytes.size()));
-  if (bytes.size() > options_.frame_bytes) {
-    ++counters_.corrupt;
+  if (bytes.size() > options_.max_frame_bytes) {
+    ++counters_.corrupt_frames;
     return;
   }
   wire::FrameHeader header;
   Slice body;
   const absl::Status status = wire::DecodeFrame(bytes, &header, &body);
   if (!status.ok()) {
-    ++(absl::IsDataLoss(status) ? counters_.corrupt : counters_.malformed);
+    ++(absl::IsDataLoss(status) ? counters_.corrupt_frames
+                                : counters_.malformed_frames);
     return;
   }
   if (header.cluster != any.cluster) {
-    ++counters_.other_cluster;
+    ++counters_.wrong_cluster_frames;
     return;
   }
   if (HandleNodeFrame(from, header, bytes, body)) return;
   Replica* const replica = Find(header.group);
   if (replica == nullptr) {
-    ++counters_.unknown_group;
+    ++counters_.unknown_group_frames;
     return Redirect(from, header, body);
   }
   replica->OnFrame(from, header, body);
-  if (transactions_ != nullptr) transactions_->MaybeSchedule();
+  if (txn_resolver_ != nullptr) txn_resolver_->MaybeSchedule();
 }
 
 // A client that looks for a group whose members have changed would otherwise
@@ -129,22 +137,23 @@ bool Node::HandleNodeFrame(NodeId from, const wire::FrameHeader& header,
                            Slice frame, Slice body) {
   switch (header.kind) {
     case wire::FrameKind::kClientReply:
-      if (shards_ == nullptr && transactions_ == nullptr) return false;
-      if (shards_ != nullptr) shards_->OnMessage(from, frame);
-      if (transactions_ != nullptr) transactions_->OnMessage(from, frame);
+      if (shard_manager_ == nullptr && txn_resolver_ == nullptr) return false;
+      if (shard_manager_ != nullptr) shard_manager_->OnMessage(from, frame);
+      if (txn_resolver_ != nullptr) txn_resolver_->OnMessage(from, frame);
       return true;
     case wire::FrameKind::kDirectoryRequest:
       OnReport(from, body);
       return true;
     case wire::FrameKind::kDirectoryReply:
-      if (reporter_ != nullptr) reporter_->OnRows(body);
+      if (reporter_ != nullptr) reporter_->OnReportResponse(body);
       return true;
     case wire::FrameKind::kMembersRequest:
       if (reporter_ != nullptr)
         reporter_->OnMembersRequest(from, header.group, body);
       return true;
     case wire::FrameKind::kMembersReply:
-      if (reporter_ != nullptr) reporter_->OnResponse(from, header.group, body);
+      if (reporter_ != nullptr)
+        reporter_->OnMembersResponse(from, header.group, body);
       return true;
     default:
       return false;

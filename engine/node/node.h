@@ -32,22 +32,22 @@ namespace wringer::node {
 struct NodeCounters {
   std::uint64_t frames = 0;  // messages received
   // The other counters count frames that were dropped.
-  std::uint64_t corrupt = 0;        // wrong checksum, or too long
-  std::uint64_t malformed = 0;      // correct checksum, malformed header
-  std::uint64_t other_cluster = 0;  // from another cluster
+  std::uint64_t corrupt_frames = 0;        // wrong checksum, or too long
+  std::uint64_t malformed_frames = 0;      // correct checksum, malformed header
+  std::uint64_t wrong_cluster_frames = 0;  // from another cluster
   // Frames for a group without a replica on this node.
-  std::uint64_t unknown_group = 0;
+  std::uint64_t unknown_group_frames = 0;
 };
 
 class Node final : public env::MessageReceiver {
  public:
   // Returns the observer for the replica of a group; may return null.
-  using ObserverOf = ReplicaSet::ObserverOf;
+  using ObserverLookup = ReplicaSet::ObserverLookup;
 
   // Returns kInvalidArgument if the options are invalid. `env` and the
   // observers must outlive the node.
   static absl::StatusOr<std::unique_ptr<Node>> Create(
-      const NodeOptions& options, env::Env* env, ObserverOf observer_of);
+      const NodeOptions& options, env::Env* env, ObserverLookup observer_of);
 
   // Starts the recovery of each replica on its own fiber. A replica accepts
   // frames once its recovery is done. Does not yield. Call once.
@@ -56,7 +56,7 @@ class Node final : public env::MessageReceiver {
   // Call when nodes have joined or left the cluster. From now on, the
   // TxnResolver looks for the members of all groups among `nodes`.
   void SetNodes(const std::vector<NodeId>& nodes) {
-    if (transactions_ != nullptr) transactions_->SetNodes(nodes);
+    if (txn_resolver_ != nullptr) txn_resolver_->SetNodes(nodes);
   }
 
   // Called as a handler: does not yield.
@@ -68,15 +68,17 @@ class Node final : public env::MessageReceiver {
   // Empty if the node has left all its groups.
   const ReplicaSet::Replicas& replicas() const { return replicas_.all(); }
   // Replicas that the node is about to delete.
-  const ReplicaSet::Replicas& closing() const { return replicas_.closing(); }
+  const ReplicaSet::Replicas& closing_replicas() const {
+    return replicas_.closing();
+  }
   const NodeCounters& counters() const { return counters_; }
 
  private:
-  Node(const NodeOptions& options, env::Env* env, ObserverOf observer_of);
+  Node(const NodeOptions& options, env::Env* env, ObserverLookup observer_of);
 
   // Called when this node's replica of group 1 changes. `directory` is null if
   // the node no longer has one.
-  void OnDirectory(const replica::Replica* directory);
+  void SetDirectoryReplica(const replica::Replica* directory);
   // Handles a frame that is not for a replica. Returns false for other frames.
   bool HandleNodeFrame(NodeId from, const wire::FrameHeader& header,
                        Slice frame, Slice body);
@@ -89,10 +91,11 @@ class Node final : public env::MessageReceiver {
   NodeCounters counters_;
   bool booted_ = false;
   ReplicaSet replicas_;
-  const replica::Replica* directory_ = nullptr;  // see OnDirectory
-  std::unique_ptr<ShardManager> shards_;         // null: no shards
+  // See SetDirectoryReplica.
+  const replica::Replica* directory_replica_ = nullptr;
+  std::unique_ptr<ShardManager> shard_manager_;  // null: no shards
   std::unique_ptr<NodeReporter> reporter_;     // null: no node is ever replaced
-  std::unique_ptr<TxnResolver> transactions_;  // null if not in the options
+  std::unique_ptr<TxnResolver> txn_resolver_;  // null if not in the options
 };
 
 }  // namespace wringer::node

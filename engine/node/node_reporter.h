@@ -31,16 +31,18 @@ namespace wringer::node {
 // Returns the next membership change that brings the leader's group closer to
 // the voters `wanted`. New members first become learners, then voters. Learners
 // that are not wanted are removed. Returns nullopt if nothing is left to do, or
-// the next change must wait. Without `joint`, one voter changes at a time.
-std::optional<replication::ChangeMembers> NextChange(
+// the next change must wait. Without `supports_joint_consensus`, one voter
+// changes at a time.
+std::optional<replication::ChangeMembers> NextMembershipChange(
     const replication::Status& leader, const std::vector<NodeId>& wanted,
     bool joint);
 
 struct ReporterOptions {
   std::uint64_t cluster = 0;
-  Nanos every = 0;                // time between two reports
-  std::vector<NodeId> directory;  // the initial members of group 1
-  bool joint = true;              // the model can change several voters at once
+  Nanos report_interval = 0;            // time between two reports
+  std::vector<NodeId> directory_nodes;  // the initial members of group 1
+  // The model can change several voters at once.
+  bool supports_joint_consensus = true;
 };
 
 class NodeReporter final : private env::TimerTarget {
@@ -52,20 +54,20 @@ class NodeReporter final : private env::TimerTarget {
   void Start();
   // Handles a response to a report: rows of the directory, from the manager or
   // another node.
-  void OnRows(Slice body);
+  void OnReportResponse(Slice body);
   // Answers the report of node `from` when this node is not the active manager.
   void RespondToReport(NodeId from);
   // Handle the messages of removal_checker.h. OnMembersRequest: node `from`
-  // asks whether it is a member of `group`. OnResponse: node `from` responds to
-  // this node's request.
+  // asks whether it is a member of `group`. OnMembersResponse: node `from`
+  // responds to this node's request.
   void OnMembersRequest(NodeId from, GroupId group, Slice body);
-  void OnResponse(NodeId from, GroupId group, Slice body);
+  void OnMembersResponse(NodeId from, GroupId group, Slice body);
 
  private:
   void OnTimer(std::uint64_t cookie) override;
   void Report();
   // The nodes that may manage the shards.
-  std::vector<NodeId> Managers() const;
+  std::vector<NodeId> ManagerCandidates() const;
   // Joins, leaves or reconfigures the group as `row` requires.
   void ReconcileGroup(const shard::GroupMembers& row);
 
@@ -74,7 +76,7 @@ class NodeReporter final : private env::TimerTarget {
   ReplicaSet* const replicas_;
   RemovalChecker removal_checker_;
   // The newest known row of each group that has changed.
-  std::map<GroupId, shard::GroupMembers> rows_;
+  std::map<GroupId, shard::GroupMembers> members_by_group_;
 };
 
 }  // namespace wringer::node

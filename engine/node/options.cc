@@ -35,12 +35,12 @@ absl::Status Validate(const NodeOptions& options) {
   if (options.replicas.empty()) {
     return absl::InvalidArgumentError("node: there is no replica");
   }
-  if (options.frame_bytes == 0) {
+  if (options.max_frame_bytes == 0) {
     return absl::InvalidArgumentError("node: frame_bytes is 0");
   }
   std::vector<const ReplicaOptions*> all;
   for (const ReplicaOptions& one : options.replicas) all.push_back(&one);
-  for (const ReplicaOptions& one : options.spares) {
+  for (const ReplicaOptions& one : options.joinable_replicas) {
     if (one.replication.bootstrap) {
       return absl::InvalidArgumentError(
           "node: a spare replica cannot be the first of its group");
@@ -56,7 +56,7 @@ absl::Status Validate(const NodeOptions& options) {
   const bool directory =
       std::any_of(all.begin(), all.end(),
                   [](const auto* one) { return one->group == kClusterGroup; });
-  if (options.shards.has_value() && !directory) {
+  if (options.shard_manager.has_value() && !directory) {
     return absl::InvalidArgumentError(
         "node: shards are managed by nodes with a replica of group 1");
   }

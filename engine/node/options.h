@@ -38,14 +38,14 @@ struct NodeOptions {
   std::vector<replica::ReplicaOptions> replicas;
   // One for each other group that the node may join while it runs. Such a
   // replica never starts a new group, so `bootstrap` must not be set.
-  std::vector<replica::ReplicaOptions> spares{};
+  std::vector<replica::ReplicaOptions> joinable_replicas{};
   // Set in a cluster with shards, on nodes that have a replica of group 1 or
   // may get one.
-  std::optional<ShardManagerOptions> shards{};
+  std::optional<ShardManagerOptions> shard_manager{};
   // Set on every node of a cluster in which transactions use several groups.
-  std::optional<TxnResolverOptions> transactions{};
+  std::optional<TxnResolverOptions> txn_resolver{};
   // Longer frames are dropped without decoding them.
-  std::size_t frame_bytes = 64 << 20;
+  std::size_t max_frame_bytes = 64 << 20;
 };
 
 // Returns kInvalidArgument, naming the first invalid option.

@@ -33,11 +33,12 @@ void RemovalChecker::Respond(NodeId from, Slice body,
   const bool works = replica.Inspect().state == replica::ReplicaState::kServing;
   if (!in.done() || !works) return;
   response.term = status->term;
-  if (status->role == replication::Role::kLeader && status->settled) {
+  if (status->role == replication::Role::kLeader &&
+      status->membership_settled) {
     response.voters = status->voters;
     std::merge(status->learners.begin(), status->learners.end(),
                status->demoted.begin(), status->demoted.end(),
-               std::back_inserter(response.others));
+               std::back_inserter(response.non_voters));
   }
   std::string reply;
   shard::EncodeMembersReply(response, &reply);

@@ -13,7 +13,7 @@
 namespace wringer::node {
 namespace {
 
-constexpr char kDeleted[] = ".deleted-";
+constexpr char kDeletedMarkerInfix[] = ".deleted-";
 
 // "/g2/log" -> "/g2", and "/g2" -> "/".
 std::string ParentOf(Slice path) {
@@ -21,9 +21,9 @@ std::string ParentOf(Slice path) {
   return slash == 0 ? "/" : std::string(path.substr(0, slash));
 }
 
-Slice LastName(Slice path) { return path.substr(path.rfind('/') + 1); }
+Slice BaseName(Slice path) { return path.substr(path.rfind('/') + 1); }
 
-std::string Inside(Slice dir, Slice name) {
+std::string JoinPath(Slice dir, Slice name) {
   return dir == "/" ? absl::StrCat("/", name) : absl::StrCat(dir, "/", name);
 }
 
@@ -39,66 +39,69 @@ std::optional<std::uint32_t> NumberAfterPrefix(Slice prefix, Slice name) {
 }  // namespace
 
 ReplicaDir::ReplicaDir(replica::ReplicaOptions options)
-    : first_(std::move(options)),
-      parent_(ParentOf(ParentOf(first_.log.directory))),
-      name_(LastName(ParentOf(first_.log.directory))) {}
+    : base_options_(std::move(options)),
+      parent_(ParentOf(ParentOf(base_options_.log.directory))),
+      name_(BaseName(ParentOf(base_options_.log.directory))) {}
 
 std::string ReplicaDir::DirOf(std::uint32_t number) const {
-  const std::string first = Inside(parent_, name_);
+  const std::string first = JoinPath(parent_, name_);
   return number == 0 ? first : absl::StrCat(first, ".", number);
 }
 
 std::string ReplicaDir::DeletionMarkerOf(std::uint32_t number) const {
-  return absl::StrCat(Inside(parent_, name_), kDeleted, number);
+  return absl::StrCat(JoinPath(parent_, name_), kDeletedMarkerInfix, number);
 }
 
 absl::Status ReplicaDir::Read(env::FileSystem* files) {
   WR_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                       files->List(parent_));
-  number_ = 0;
+  generation_ = 0;
   for (const std::string& name : names) {
-    const auto deleted = NumberAfterPrefix(absl::StrCat(name_, kDeleted), name);
-    if (deleted) number_ = std::max(number_, *deleted + 1);
+    const auto deleted =
+        NumberAfterPrefix(absl::StrCat(name_, kDeletedMarkerInfix), name);
+    if (deleted) generation_ = std::max(generation_, *deleted + 1);
   }
   exists_ = false;
-  garbage_.clear();
+  garbage_generations_.clear();
   for (const std::string& name : names) {
     std::optional<std::uint32_t> dir;
     if (name == name_) dir = 0;
     if (!dir) dir = NumberAfterPrefix(absl::StrCat(name_, "."), name);
     if (!dir) continue;
-    if (*dir < number_) garbage_.push_back(*dir);
-    exists_ |= *dir == number_;
+    if (*dir < generation_) garbage_generations_.push_back(*dir);
+    exists_ |= *dir == generation_;
   }
   return absl::OkStatus();
 }
 
 replica::ReplicaOptions ReplicaDir::options() const {
-  replica::ReplicaOptions options = first_;
-  if (number_ == 0) return options;
-  const std::string dir = DirOf(number_);
-  options.log.directory = Inside(dir, LastName(first_.log.directory));
-  options.engine.directory = Inside(dir, LastName(first_.engine.directory));
+  replica::ReplicaOptions options = base_options_;
+  if (generation_ == 0) return options;
+  const std::string dir = DirOf(generation_);
+  options.log.directory = JoinPath(dir, BaseName(base_options_.log.directory));
+  options.engine.directory =
+      JoinPath(dir, BaseName(base_options_.engine.directory));
   options.replication.bootstrap = false;
-  options.deleted_replicas = number_;
+  options.deleted_replicas = generation_;
   return options;
 }
 
 absl::Status ReplicaDir::MarkDeleted(env::FileSystem* files) {
-  const auto mark = files->Open(DeletionMarkerOf(number_), {.create = true});
+  const auto mark =
+      files->Open(DeletionMarkerOf(generation_), {.create = true});
   WR_RETURN_IF_ERROR(mark.status());
   WR_RETURN_IF_ERROR(files->SyncDirectory(parent_));
-  garbage_.push_back(number_);
-  ++number_;
+  garbage_generations_.push_back(generation_);
+  ++generation_;
   exists_ = false;
   return absl::OkStatus();
 }
 
 absl::Status ReplicaDir::RemoveGarbage(env::FileSystem* files) {
-  while (!garbage_.empty()) {
-    const std::uint32_t number = garbage_.back();
+  while (!garbage_generations_.empty()) {
+    const std::uint32_t number = garbage_generations_.back();
     WR_RETURN_IF_ERROR(env::RemoveTree(files, DirOf(number)));
-    garbage_.pop_back();
+    garbage_generations_.pop_back();
   }
   return files->SyncDirectory(parent_);
 }

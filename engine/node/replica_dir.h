@@ -40,7 +40,7 @@ class ReplicaDir {
   // yield, and may be called again if they fail.
   absl::Status Read(env::FileSystem* files);
   // The number of the present replica, which is the first one not deleted.
-  std::uint32_t number() const { return number_; }
+  std::uint32_t generation() const { return generation_; }
   // True if Read found the present replica's directory, or MarkCreated was
   // called.
   bool exists() const { return exists_; }
@@ -52,19 +52,19 @@ class ReplicaDir {
   // Durably marks the present replica as deleted. Does not remove its files.
   absl::Status MarkDeleted(env::FileSystem* files);
   // True if files of deleted replicas still exist.
-  bool has_garbage() const { return !garbage_.empty(); }
+  bool has_garbage() const { return !garbage_generations_.empty(); }
   absl::Status RemoveGarbage(env::FileSystem* files);
 
  private:
   std::string DirOf(std::uint32_t number) const;
   std::string DeletionMarkerOf(std::uint32_t number) const;
 
-  const replica::ReplicaOptions first_;
+  const replica::ReplicaOptions base_options_;
   const std::string parent_;  // "/"
   const std::string name_;    // "g2"
-  std::uint32_t number_ = 0;
+  std::uint32_t generation_ = 0;
   bool exists_ = false;
-  std::vector<std::uint32_t> garbage_;  // numbers of replicas
+  std::vector<std::uint32_t> garbage_generations_;  // numbers of replicas
 };
 
 }  // namespace wringer::node

@@ -27,14 +27,15 @@ void RepeatUntilOk(env::Env* env, Call call) {
 }  // namespace
 
 ReplicaSet::ReplicaSet(const NodeOptions& options, bool changes, env::Env* env,
-                       ObserverOf observer_of, OnDirectory on_directory)
+                       ObserverLookup observer_of,
+                       DirectoryCallback on_directory)
     : options_(options),
-      changes_(changes),
+      membership_may_change_(changes),
       env_(env),
       observer_of_(std::move(observer_of)),
       on_directory_(std::move(on_directory)) {
   if (!changes) return;
-  for (const auto* list : {&options.replicas, &options.spares}) {
+  for (const auto* list : {&options.replicas, &options.joinable_replicas}) {
     for (const ReplicaOptions& one : *list) {
       slots_.emplace(one.group, std::make_unique<GroupSlot>(one));
     }
@@ -85,20 +86,20 @@ std::unique_ptr<Replica> ReplicaSet::Take(GroupId group, Replicas* from) {
 // ---- start ----
 
 void ReplicaSet::Boot() {
-  if (changes_) {
-    env_->fibers->Spawn("replicas", [this] { FindReplicas(); });
+  if (membership_may_change_) {
+    env_->fibers->Spawn("replicas", [this] { DiscoverReplicasOnDisk(); });
     return;
   }
   for (const auto& replica : all_) replica->Boot();
 }
 
-void ReplicaSet::FindReplicas() {
+void ReplicaSet::DiscoverReplicasOnDisk() {
   for (const auto& [group, place] : slots_) {
     RepeatUntilOk(env_,
                   [&dir = place->dir, this] { return dir.Read(env_->files); });
-    BootPresent(group, place.get());
+    BootCurrentReplica(group, place.get());
   }
-  found_ = true;
+  discovery_done_ = true;
   for (const auto& [group, place] : slots_) {
     if (!place->dir.has_garbage()) continue;
     place->deleting = true;
@@ -108,10 +109,10 @@ void ReplicaSet::FindReplicas() {
   }
 }
 
-void ReplicaSet::BootPresent(GroupId group, GroupSlot* place) {
+void ReplicaSet::BootCurrentReplica(GroupId group, GroupSlot* place) {
   // Create() made this node's first replica of the group (number 0) without
   // reading the disk. Drop it if the disk says that it was deleted.
-  if (Find(group) != nullptr && place->dir.number() > 0) {
+  if (Find(group) != nullptr && place->dir.generation() > 0) {
     if (group == kClusterGroup) on_directory_(nullptr);
     Take(group, &all_).reset();
   }
@@ -125,8 +126,9 @@ void ReplicaSet::BootPresent(GroupId group, GroupSlot* place) {
 
 void ReplicaSet::Join(GroupId group) {
   GroupSlot* const place = FindSlot(group);
-  if (!found_ || place == nullptr || place->deleting || Find(group)) return;
-  if (place->dir.number() > 0) WR_MARK(kGroupRejoined);
+  if (!discovery_done_ || place == nullptr || place->deleting || Find(group))
+    return;
+  if (place->dir.generation() > 0) WR_MARK(kGroupRejoined);
   place->dir.MarkCreated();
   // Add cannot fail: the options were validated when the node started.
   const absl::Status added = Add(place->dir.options());
@@ -136,7 +138,8 @@ void ReplicaSet::Join(GroupId group) {
 
 void ReplicaSet::Leave(GroupId group) {
   GroupSlot* const place = FindSlot(group);
-  if (!found_ || place == nullptr || place->deleting || !Find(group)) return;
+  if (!discovery_done_ || place == nullptr || place->deleting || !Find(group))
+    return;
   place->deleting = true;
   if (group == kClusterGroup) on_directory_(nullptr);
   closing_.push_back(Take(group, &all_));
@@ -149,7 +152,7 @@ void ReplicaSet::Delete(GroupId group, GroupSlot* place) {
   place->fibers->AwaitEnd();
   RepeatUntilOk(env_, [&] { return place->dir.MarkDeleted(env_->files); });
   WR_MARK(kReplicaDeleted);
-  if (env_->trace->on(env::Component::kMembership)) {
+  if (env_->trace->enabled(env::Component::kMembership)) {
     env_->trace->Log(env::Component::kMembership, "group.left",
                      absl::StrCat("group ", group.value()));
   }

@@ -31,15 +31,15 @@ class ReplicaSet {
  public:
   using Replicas = std::vector<std::unique_ptr<replica::Replica>>;
   // Returns the observer for the replica of a group; may return null.
-  using ObserverOf = std::function<replica::ReplicaObserver*(GroupId)>;
+  using ObserverLookup = std::function<replica::ReplicaObserver*(GroupId)>;
   // Called with the node's new replica of group 1, or with null when the node
   // is about to leave that group.
-  using OnDirectory = std::function<void(const replica::Replica*)>;
+  using DirectoryCallback = std::function<void(const replica::Replica*)>;
 
   // Set `changes` if the node may join and leave groups. `env` and the
   // observers must outlive this object.
   ReplicaSet(const NodeOptions& options, bool changes, env::Env* env,
-             ObserverOf observer_of, OnDirectory on_directory);
+             ObserverLookup observer_of, DirectoryCallback on_directory);
 
   // Creates the replicas of NodeOptions::replicas. Returns kInvalidArgument if
   // their options are invalid.
@@ -83,17 +83,17 @@ class ReplicaSet {
   std::unique_ptr<replica::Replica> Take(GroupId group, Replicas* from);
 
   // These run on fibers.
-  void FindReplicas();
-  void BootPresent(GroupId group, GroupSlot* place);
+  void DiscoverReplicasOnDisk();
+  void BootCurrentReplica(GroupId group, GroupSlot* place);
   void Delete(GroupId group, GroupSlot* place);
   void RemoveGarbage(GroupId group, GroupSlot* place);
 
   const NodeOptions& options_;
-  const bool changes_;
+  const bool membership_may_change_;
   env::Env* const env_;
-  const ObserverOf observer_of_;
-  const OnDirectory on_directory_;
-  bool found_ = false;  // the directories have been read
+  const ObserverLookup observer_of_;
+  const DirectoryCallback on_directory_;
+  bool discovery_done_ = false;  // the directories have been read
   std::map<GroupId, std::unique_ptr<GroupSlot>> slots_;
   Replicas all_;
   // The same as `all_`. Find runs for each message, and needs no other memory.

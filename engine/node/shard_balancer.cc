@@ -18,10 +18,11 @@ ShardBalancer::ShardBalancer(const shard::BalancerOptions& options,
       next_poll_(env->clock->Monotonic() + options.every) {}
 
 void ShardBalancer::Poll() {
-  const shard::Directory& directory = client_->directory().known();
+  const shard::Directory& directory = client_->directory().cached_directory();
   const Nanos now = env_->clock->Monotonic();
   const bool busy = directory.tasks().size() >= shard::kMaxConcurrentMoves;
-  if (now < next_poll_ || outstanding_ > 0 || directory.paused() || busy)
+  if (now < next_poll_ || outstanding_requests_ > 0 || directory.paused() ||
+      busy)
     return;
   next_poll_ = now + options_.every;
   directory_ = directory;
@@ -30,7 +31,7 @@ void ShardBalancer::Poll() {
   for (const shard::Row& row : directory_.table().rows()) {
     ranges[row.group].push_back(row.keys);
   }
-  outstanding_ = missing_ = ranges.size();
+  outstanding_requests_ = groups_without_load_ = ranges.size();
   for (auto& [group, keys] : ranges) RequestLoads(group, std::move(keys));
 }
 
@@ -48,11 +49,11 @@ void ShardBalancer::RequestLoads(GroupId group,
 // respond, the survey ends without a decision.
 void ShardBalancer::OnCompleted(const client::Completion& completion) {
   if (completion.operation.cookie != term_.value()) return;
-  --outstanding_;
+  --outstanding_requests_;
   // Each group's leader scans all its data for a survey. Delay the next survey,
   // so that these scans take at most a quarter of the time.
-  const Nanos took = completion.returned - completion.called;
-  next_poll_ = std::max(next_poll_, completion.returned + 3 * took);
+  const Nanos took = completion.completed_at - completion.submitted_at;
+  next_poll_ = std::max(next_poll_, completion.completed_at + 3 * took);
   if (completion.op_outcome != client::OpOutcome::kOk) return;
   std::vector<shard::KeyRange> ranges;
   std::vector<shard::Load> loads;
@@ -64,36 +65,40 @@ void ShardBalancer::OnCompleted(const client::Completion& completion) {
   for (std::size_t i = 0; i < ranges.size(); ++i) {
     measured_loads_[ranges[i].begin] = std::move(loads[i]);
   }
-  if (--missing_ == 0) Decide();
+  if (--groups_without_load_ == 0) PlanRebalance();
 }
 
 std::vector<shard::ShardLoad> ShardBalancer::Loads(const shard::Table& later,
                                                    Nanos now) {
   std::vector<shard::ShardLoad> loads;
-  StringMap<Shard> known;
+  StringMap<ShardCooldown> known;
   for (const shard::Row& row : directory_.table().rows()) {
     const std::string& first = row.keys.begin;
-    const auto old = shards_.find(first);
+    const auto old = cooldowns_.find(first);
     // The past load of a new shard is unknown. So it may be merged only after
     // some time without requests.
-    Shard shard{.cooldown_until = 0, .busy_until = now + options_.rest};
-    if (old != shards_.end()) shard = old->second;
+    ShardCooldown shard{.cooldown_until = 0,
+                        .no_merge_until = now + options_.rest};
+    if (old != cooldowns_.end()) shard = old->second;
     shard::Load load = measured_loads_[first];
-    load.median_record = directory_.table().SplitPoint(load.median_record);
-    load.median_request = directory_.table().SplitPoint(load.median_request);
-    if (load.requests > 0) shard.busy_until = now + options_.rest;
+    load.median_record_key =
+        directory_.table().SplitPoint(load.median_record_key);
+    load.median_request_key =
+        directory_.table().SplitPoint(load.median_request_key);
+    if (load.requests_per_second > 0)
+      shard.no_merge_until = now + options_.rest;
     loads.push_back(
         {.load = std::move(load),
          .in_cooldown = now < shard.cooldown_until || later.Find(first) != row,
-         .idle = now >= shard.busy_until});
+         .idle = now >= shard.no_merge_until});
     known.emplace(first, shard);
   }
-  shards_ = std::move(known);
+  cooldowns_ = std::move(known);
   return loads;
 }
 
 // A shard that is being moved counts for its destination group.
-void ShardBalancer::Decide() {
+void ShardBalancer::PlanRebalance() {
   const Nanos now = env_->clock->Monotonic();
   const shard::Table later = directory_.FinalTable();
   const std::vector<shard::ShardLoad> loads = Loads(later, now);
@@ -104,11 +109,11 @@ void ShardBalancer::Decide() {
 
 void ShardBalancer::IssueCommand(const shard::Command& command, Nanos now) {
   if (command.kind == shard::Command::Kind::kMove) {
-    shards_[command.key].cooldown_until = now + options_.rest;
+    cooldowns_[command.key].cooldown_until = now + options_.rest;
   }
   // Wait at least options_.every before the next survey.
   next_poll_ = std::max(next_poll_, now + options_.every);
-  if (env_->trace->on(env::Component::kMembership)) {
+  if (env_->trace->enabled(env::Component::kMembership)) {
     env_->trace->Log(
         env::Component::kMembership, "shard.balance",
         shard::CommandText(command, directory_.table().placement()));

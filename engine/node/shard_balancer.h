@@ -34,13 +34,13 @@ class ShardBalancer {
   void OnCompleted(const client::Completion& completion);
 
  private:
-  struct Shard {
+  struct ShardCooldown {
     Nanos cooldown_until = 0;  // not changed again before this time
-    Nanos busy_until = 0;      // not merged before this time
+    Nanos no_merge_until = 0;  // not merged before this time
   };
 
   void RequestLoads(GroupId group, std::vector<shard::KeyRange> ranges);
-  void Decide();
+  void PlanRebalance();
   // The balancer's input for each shard, in the order of the table. `later` is
   // the table as it will be when all tasks are done.
   std::vector<shard::ShardLoad> Loads(const shard::Table& later, Nanos now);
@@ -53,11 +53,12 @@ class ShardBalancer {
   client::ShardedClient* const client_;
 
   Nanos next_poll_ = 0;
-  std::size_t outstanding_ = 0;  // requests of the survey that have not ended
-  std::size_t missing_ = 0;      // groups whose loads are not known yet
-  shard::Directory directory_;   // as it was when the survey began
+  // Requests of the survey that have not ended.
+  std::size_t outstanding_requests_ = 0;
+  std::size_t groups_without_load_ = 0;  // groups whose loads are not known yet
+  shard::Directory directory_;           // as it was when the survey began
   StringMap<shard::Load> measured_loads_;  // by first key
-  StringMap<Shard> shards_;                // by first key
+  StringMap<ShardCooldown> cooldowns_;     // by first key
 };
 
 }  // namespace wringer::node

@@ -16,7 +16,7 @@ constexpr Nanos kPollInterval = 20 * kMillisecond;
 // Cookie of the timer that calls Poll(). Other cookies are numbers of movers.
 constexpr std::uint64_t kPollTimer = 0;
 // The wait before a step without a definite response is tried again.
-constexpr Nanos kPause = 10 * kMillisecond;
+constexpr Nanos kStepRetryDelay = 10 * kMillisecond;
 // Move::term must be greater for each new mover (shard/mover.h). So it is the
 // leader's term, with the mover's number in this many low bits.
 constexpr int kMoverBits = 20;
@@ -32,10 +32,10 @@ ShardManager::ShardManager(const ShardManagerOptions& options, env::Env* env)
 }
 
 void ShardManager::SetDirectory(const replica::Replica* directory) {
-  directory_ = directory;
+  directory_replica_ = directory;
   if (poll_timer_.value() != 0) env_.fibers->CancelTimer(poll_timer_);
   poll_timer_ = {};
-  if (directory_ != nullptr) {
+  if (directory_replica_ != nullptr) {
     poll_timer_ = env_.fibers->ArmTimer(kPollInterval, this, kPollTimer);
   } else {
     SwitchToTerm(Term());
@@ -54,7 +54,7 @@ bool ShardManager::OnReport(NodeId from, Slice body) {
   }
   replacer_->OnReport(from, reports);
   std::string rows;
-  shard::EncodeMembers(client_->directory().known().groups(), &rows);
+  shard::EncodeMembers(client_->directory().cached_directory().groups(), &rows);
   SendToNode(&env_, options_.client.client.cluster, kClusterGroup, from,
              wire::FrameKind::kDirectoryReply, rows);
   return true;
@@ -62,7 +62,7 @@ bool ShardManager::OnReport(NodeId from, Slice body) {
 
 void ShardManager::OnTimer(std::uint64_t cookie) {
   if (cookie != kPollTimer) {
-    if (Find(cookie) != nullptr) RunMoverStep(cookie);
+    if (FindMover(cookie) != nullptr) RunMoverStep(cookie);
     return;
   }
   poll_timer_ = env_.fibers->ArmTimer(kPollInterval, this, kPollTimer);
@@ -70,14 +70,15 @@ void ShardManager::OnTimer(std::uint64_t cookie) {
 }
 
 Term ShardManager::LeaderTerm() const {
-  const bool leads = directory_ != nullptr && directory_->leads();
-  return leads ? directory_->status()->term : Term();
+  const bool leads =
+      directory_replica_ != nullptr && directory_replica_->is_leader();
+  return leads ? directory_replica_->status()->term : Term();
 }
 
 void ShardManager::SwitchToTerm(Term term) {
   term_ = term;
   movers_.clear();
-  observed_ = LogIndex();
+  tasks_read_at_index_ = LogIndex();
   balancer_.reset();
   replacer_.reset();
   if (term_ != Term()) Begin();
@@ -88,8 +89,9 @@ void ShardManager::Poll() {
   if (term != term_) SwitchToTerm(term);
   if (replacer_.has_value()) replacer_->Poll();
   const bool busy = movers_.size() == shard::kMaxConcurrentMoves;
-  if (term_ == Term() || busy || reading_) return;
-  if (directory_->applied().index != observed_) return ReadTasks();
+  if (term_ == Term() || busy || reading_tasks_) return;
+  if (directory_replica_->applied().index != tasks_read_at_index_)
+    return ReadTasks();
   if (balancer_.has_value()) balancer_->Poll();
 }
 
@@ -103,7 +105,7 @@ void ShardManager::Begin() {
   }
   // The initial members of group 1 may all have been replaced, so give the
   // client the current voters.
-  client_->directory().SetNodes(directory_->status()->voters);
+  client_->directory().SetNodes(directory_replica_->status()->voters);
   if (shard::ReplacesDeadNodes(options_.balancer)) {
     replacer_.emplace(options_, &env_, client_.get());
   }
@@ -117,24 +119,25 @@ void ShardManager::Begin() {
 }
 
 void ShardManager::ReadTasks() {
-  if (reading_) return;
-  reading_ = true;
-  const LogIndex at = directory_->applied().index;
+  if (reading_tasks_) return;
+  reading_tasks_ = true;
+  const LogIndex at = directory_replica_->applied().index;
   client_->directory().Refresh(
       /*called=*/0, [this, at, term = term_,
-                     finished = finished_](const absl::Status& status) {
-        reading_ = false;
+                     finished = finished_tasks_](const absl::Status& status) {
+        reading_tasks_ = false;
         // If a task finished during the read, the result may still list that
         // task.
-        const bool old = term != term_ || finished != finished_;
+        const bool old = term != term_ || finished != finished_tasks_;
         if (!status.ok() || old) return;
-        observed_ = at;
+        tasks_read_at_index_ = at;
         BeginTasks();
       });
 }
 
 void ShardManager::BeginTasks() {
-  for (const shard::Task& task : client_->directory().known().tasks()) {
+  for (const shard::Task& task :
+       client_->directory().cached_directory().tasks()) {
     if (task.epoch == ShardEpoch()) return;  // not started, nor are later tasks
     const bool has_mover =
         std::any_of(movers_.begin(), movers_.end(), [&task](const auto& mover) {
@@ -145,7 +148,7 @@ void ShardManager::BeginTasks() {
 }
 
 void ShardManager::BeginTask(const shard::Task& task) {
-  const std::uint64_t number = ++last_mover_;
+  const std::uint64_t number = ++last_mover_id_;
   const shard::Mover& mover =
       movers_
           .emplace(
@@ -162,13 +165,13 @@ void ShardManager::BeginTask(const shard::Task& task) {
   RunMoverStep(number);
 }
 
-shard::Mover* ShardManager::Find(std::uint64_t number) {
+shard::Mover* ShardManager::FindMover(std::uint64_t number) {
   const auto mover = movers_.find(number);
   return mover == movers_.end() ? nullptr : &mover->second;
 }
 
 void ShardManager::RunMoverStep(std::uint64_t mover) {
-  const shard::Step& step = Find(mover)->step();
+  const shard::Step& step = FindMover(mover)->step();
   const bool drops = step.kind == shard::Step::Kind::kChange &&
                      step.change.kind == shard::Change::Kind::kDrop;
   if (drops && WR_PLANTED(kShardMoveNeverEnds)) return;
@@ -177,11 +180,11 @@ void ShardManager::RunMoverStep(std::uint64_t mover) {
     case shard::Step::Kind::kChange:
       return Submit(mover, step);
     case shard::Step::Kind::kPublish:
-      return Publish(mover);
+      return PublishMove(mover);
     case shard::Step::Kind::kDone:
-      return Finish(mover);
+      return FinishMove(mover);
     case shard::Step::Kind::kFailed:
-      return Restart(mover);
+      return RestartMove(mover);
   }
 }
 
@@ -194,11 +197,11 @@ void ShardManager::Submit(std::uint64_t mover, const shard::Step& step) {
   } else {
     operation.op = op;
     operation.kind = wire::OpKind::kShard;
-    operation.write_level = options_.client.client.register_level;
+    operation.write_level = options_.client.client.session_open_level;
     shard::EncodeChange(step.change, &operation.value);
   }
   operation.cookie = mover;
-  operation.urgent = Find(mover)->StepIsUrgent();
+  operation.urgent = FindMover(mover)->StepIsUrgent();
   client_->SubmitTo(step.group, std::move(operation));
 }
 
@@ -208,7 +211,7 @@ void ShardManager::OnCompleted(client::Completion& completion) {
     return;
   }
   const std::uint64_t mover = completion.operation.cookie;
-  if (Find(mover) == nullptr) return;
+  if (FindMover(mover) == nullptr) return;
   if (completion.op_outcome == client::OpOutcome::kOk)
     return OnStepResponse(completion);
   // The step may have been executed. Sending it again is safe, because the
@@ -217,69 +220,69 @@ void ShardManager::OnCompleted(client::Completion& completion) {
 }
 
 void ShardManager::ScheduleMoverStep(std::uint64_t mover) {
-  env_.fibers->ArmTimer(kPause, this, mover);
+  env_.fibers->ArmTimer(kStepRetryDelay, this, mover);
 }
 
 void ShardManager::OnStepResponse(const client::Completion& completion) {
   const std::uint64_t number = completion.operation.cookie;
-  shard::Mover* const mover = Find(number);
+  shard::Mover* const mover = FindMover(number);
   if (mover->step().kind == shard::Step::Kind::kRead) {
     const auto result = client::ReadResultOf(completion);
-    if (!result.ok()) return Restart(number);
+    if (!result.ok()) return RestartMove(number);
     mover->OnRead(*result, completion.reply.position.index);
   } else {
     shard::ChangeResult result;
     if (!shard::DecodeChangeResult(completion.reply.value, &result).ok()) {
-      return Restart(number);
+      return RestartMove(number);
     }
-    mover->OnChanged(result, completion.returned - completion.called);
+    mover->OnChanged(result, completion.completed_at - completion.submitted_at);
   }
   RunMoverStep(number);
 }
 
-void ShardManager::Publish(std::uint64_t mover) {
+void ShardManager::PublishMove(std::uint64_t mover) {
   client_->directory().Change(
-      [epoch = Find(mover)->move().epoch](shard::Directory* directory) {
+      [epoch = FindMover(mover)->move().epoch](shard::Directory* directory) {
         directory->Publish(epoch);
         return absl::OkStatus();
       },
       [this, mover](const absl::Status& status) {
-        if (Find(mover) == nullptr) return;
+        if (FindMover(mover) == nullptr) return;
         if (!status.ok()) return ScheduleMoverStep(mover);
-        Find(mover)->OnPublished();
+        FindMover(mover)->OnPublished();
         RunMoverStep(mover);
       });
 }
 
-void ShardManager::Finish(std::uint64_t number) {
+void ShardManager::FinishMove(std::uint64_t number) {
   client_->directory().Change(
-      [epoch = Find(number)->move().epoch](shard::Directory* directory) {
+      [epoch = FindMover(number)->move().epoch](shard::Directory* directory) {
         directory->Finish(epoch);
         return absl::OkStatus();
       },
       [this, number](const absl::Status& status) {
-        const shard::Mover* const mover = Find(number);
+        const shard::Mover* const mover = FindMover(number);
         if (mover == nullptr) return;
         if (!status.ok()) return ScheduleMoverStep(number);
         Log("shard.moved", *mover);
         if (mover->move().from == mover->move().to) WR_MARK(kShardMerged);
         movers_.erase(number);
-        ++finished_;
+        ++finished_tasks_;
         ReadTasks();
       });
 }
 
 // Drops the mover, so that the tasks are read again. If another manager is
 // active, this node has lost leadership and will notice it soon.
-void ShardManager::Restart(std::uint64_t mover) {
+void ShardManager::RestartMove(std::uint64_t mover) {
   WR_MARK(kShardMoveBegunAnew);
-  Log("shard.move_refused", *Find(mover));
+  Log("shard.move_refused", *FindMover(mover));
   movers_.erase(mover);
-  observed_ = LogIndex();
+  tasks_read_at_index_ = LogIndex();
 }
 
 void ShardManager::Log(Slice event, const shard::Mover& mover) const {
-  if (!env_.trace->on(env::Component::kMembership)) return;
+  if (!env_.trace->enabled(env::Component::kMembership)) return;
   const shard::Move& move = mover.move();
   env_.trace->Log(
       env::Component::kMembership, event,

@@ -64,21 +64,21 @@ class ShardManager final : public env::MessageReceiver,
   void BeginTasks();
   void BeginTask(const shard::Task& task);
   // Null if the mover with this number was dropped.
-  shard::Mover* Find(std::uint64_t mover);
+  shard::Mover* FindMover(std::uint64_t mover);
   // These perform the next step of a mover. REQUIRES: Find(mover) != nullptr.
   void RunMoverStep(std::uint64_t mover);
   void ScheduleMoverStep(std::uint64_t mover);  // after a pause
   void Submit(std::uint64_t mover, const shard::Step& step);
   void OnStepResponse(const client::Completion& completion);
-  void Publish(std::uint64_t mover);
-  void Finish(std::uint64_t mover);
-  void Restart(std::uint64_t mover);
+  void PublishMove(std::uint64_t mover);
+  void FinishMove(std::uint64_t mover);
+  void RestartMove(std::uint64_t mover);
   void Log(Slice event, const shard::Mover& mover) const;
 
   const ShardManagerOptions options_;
   SendOnlyBus bus_;
   env::Env env_;
-  const replica::Replica* directory_ = nullptr;
+  const replica::Replica* directory_replica_ = nullptr;
   env::TimerId poll_timer_{};  // for the next Poll()
   OpId last_op_;
   // Created when the replica becomes leader for the first time.
@@ -86,14 +86,16 @@ class ShardManager final : public env::MessageReceiver,
   std::optional<ShardBalancer> balancer_;   // only while this node leads
   std::optional<MemberReplacer> replacer_;  // only while this node leads
 
-  Term term_;             // term as leader of group 1; 0: not the leader
-  LogIndex observed_;     // log index of group 1 at which the tasks were read
-  bool reading_ = false;  // the tasks are being read
+  Term term_;  // term as leader of group 1; 0: not the leader
+  // Log index of group 1 at which the tasks were read.
+  LogIndex tasks_read_at_index_;
+  bool reading_tasks_ = false;  // the tasks are being read
   // One mover for each running task, by the mover's number. Replies for dropped
   // movers are ignored.
   std::map<std::uint64_t, shard::Mover> movers_;
-  std::uint64_t last_mover_ = 0;  // number of the newest mover in this process
-  std::uint64_t finished_ = 0;    // number of finished tasks
+  // Number of the newest mover in this process.
+  std::uint64_t last_mover_id_ = 0;
+  std::uint64_t finished_tasks_ = 0;  // number of finished tasks
 };
 
 }  // namespace wringer::node

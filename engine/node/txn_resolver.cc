@@ -30,9 +30,10 @@ constexpr Nanos kAbortedRetention = 600 * kSecond;
 constexpr std::size_t kMaxConcurrentResolves = 6;
 
 bool BlocksMove(const replica::Replica& replica) {
-  return absl::c_any_of(replica.owned()->intervals(), [](const auto& one) {
-    return one.second.interval_state == shard::IntervalState::kClosing;
-  });
+  return absl::c_any_of(
+      replica.owned_ranges()->intervals(), [](const auto& one) {
+        return one.second.interval_state == shard::IntervalState::kClosing;
+      });
 }
 
 Nanos TimeoutFor(State state, bool move_waits) {
@@ -63,31 +64,32 @@ bool TxnResolver::HasRecords() const {
                      });
 }
 
-void TxnResolver::Arm() {
+void TxnResolver::ArmPollTimer() {
   timer_ = env_.fibers->ArmTimer(kResolveInterval, this, 0);
 }
 
 void TxnResolver::OnTimer(std::uint64_t) {
   timer_ = env::TimerId{};
   const Nanos now = env_.clock->Monotonic();
-  for (auto& [key, seen] : observed_) seen.present = false;
+  for (auto& [key, seen] : observed_) seen.seen_in_last_poll = false;
   for (const auto& replica : replicas_->all()) {
     if (replica->transactions() != nullptr) Poll(*replica, now);
   }
-  std::erase_if(observed_, [](const auto& one) { return !one.second.present; });
-  if (HasRecords()) Arm();
+  std::erase_if(observed_,
+                [](const auto& one) { return !one.second.seen_in_last_poll; });
+  if (HasRecords()) ArmPollTimer();
 }
 
 // A follower notes the age of locks too, so that it need not begin to wait when
 // it becomes the leader.
 void TxnResolver::Poll(const replica::Replica& replica, Nanos now) {
-  const bool leads = replica.leads();
+  const bool leads = replica.is_leader();
   const bool move_waits = BlocksMove(replica);
   for (const auto& [txn, record] : *replica.transactions()) {
     if (!leads && record.state != State::kPrepared) continue;
     const auto [at, is_new] = observed_.try_emplace({replica.group(), txn});
     ObservedTxn& seen = at->second;
-    seen.present = true;
+    seen.seen_in_last_poll = true;
     if (is_new || seen.state != record.state) {
       seen = {.since = now, .state = record.state};
     }
@@ -103,41 +105,44 @@ void TxnResolver::Resolve(Key key, const txn::TxnRecord& record, Nanos now) {
   if (seen.state == State::kPrepared && WR_PLANTED(kTxnKeepsLocks)) return;
   if (seen.state == State::kAborted) {
     seen.since = now;  // to repeat the request if it gets lost
-    return Transactions().Forget(key.first, key.second);
+    return EnsureTxnClient().Forget(key.first, key.second);
   }
-  // `reads_all` means a pin. It writes nothing, so each group may end it alone.
-  // Otherwise one group that is down would block writes in all pinned groups.
+  // `reads_all_keys` means a pin. It writes nothing, so each group may end it
+  // alone. Otherwise one group that is down would block writes in all pinned
+  // groups.
   const std::vector<GroupId> groups =
-      record.reads_all ? std::vector<GroupId>{key.first} : record.groups;
+      record.reads_all_keys ? std::vector<GroupId>{key.first} : record.groups;
   std::size_t& ending = resolving_count_[groups];
   if (ending >= kMaxConcurrentResolves) return;
   ++ending;
   seen.resolving = true;
-  Transactions().End(key.second, groups,
-                     /*committed=*/seen.state == State::kCommitted,
-                     [this, key, groups] {
-                       --resolving_count_[groups];
-                       // If the record stays, `Poll` begins to wait again.
-                       observed_.erase(key);
-                       WR_MARK(kTxnResolved);
-                     });
+  EnsureTxnClient().ResolveOrphan(key.second, groups,
+                                  /*committed=*/seen.state == State::kCommitted,
+                                  [this, key, groups] {
+                                    --resolving_count_[groups];
+                                    // If the record stays, `Poll` begins to
+                                    // wait again.
+                                    observed_.erase(key);
+                                    WR_MARK(kTxnResolved);
+                                  });
 }
 
-client::TxnClient& TxnResolver::Transactions() {
-  if (transactions_ == nullptr) {
+client::TxnClient& TxnResolver::EnsureTxnClient() {
+  if (txn_client_ == nullptr) {
     client::CompletionSink* const sink = this;
     client::GroupAccess* const groups = this;
     client_ =
         std::make_unique<client::ShardedClient>(options_.client, &env_, sink);
     if (!nodes_.empty()) client_->SetNodes(nodes_);
     client_->Start();
-    transactions_ = std::make_unique<client::TxnClient>(
-        client::TxnOptions{.write_level = options_.client.client.register_level,
-                           .vote_level = options_.client.client.register_level,
-                           .first_txn = options_.first_op},
+    txn_client_ = std::make_unique<client::TxnClient>(
+        client::TxnOptions{
+            .write_level = options_.client.client.session_open_level,
+            .vote_level = options_.client.client.session_open_level,
+            .txn_id_base = options_.first_op},
         &env_, groups);
   }
-  return *transactions_;
+  return *txn_client_;
 }
 
 }  // namespace wringer::node

@@ -35,7 +35,7 @@ class TxnResolver final : private client::CompletionSink,
 
   // Call when a frame has arrived: there may be new transactions.
   void MaybeSchedule() {
-    if (timer_.value() == 0 && HasRecords()) Arm();
+    if (timer_.value() == 0 && HasRecords()) ArmPollTimer();
   }
   // From now on, looks for the members of all groups among `nodes`.
   void SetNodes(const std::vector<NodeId>& nodes) {
@@ -53,18 +53,18 @@ class TxnResolver final : private client::CompletionSink,
     Nanos since = 0;
     txn::TxnRecord::State state = txn::TxnRecord::State::kPrepared;
     bool resolving = false;  // this node is resolving it
-    bool present = true;
+    bool seen_in_last_poll = true;
   };
 
   bool HasRecords() const;
-  void Arm();
+  void ArmPollTimer();
   void OnTimer(std::uint64_t cookie) override;
   void Poll(const replica::Replica& replica, Nanos now);
   void Resolve(Key key, const txn::TxnRecord& record, Nanos now);
-  client::TxnClient& Transactions();
+  client::TxnClient& EnsureTxnClient();
 
   void OnCompleted(client::Completion& completion) override {
-    transactions_->HandleCompletion(completion);
+    txn_client_->HandleCompletion(completion);
   }
   const shard::Table& Table() override { return client_->Table(); }
   void SubmitTo(GroupId group, client::Operation operation) override {
@@ -86,7 +86,7 @@ class TxnResolver final : private client::CompletionSink,
   std::map<std::vector<GroupId>, std::size_t> resolving_count_;
   // Created on first use.
   std::unique_ptr<client::ShardedClient> client_;
-  std::unique_ptr<client::TxnClient> transactions_;
+  std::unique_ptr<client::TxnClient> txn_client_;
 };
 
 }  // namespace wringer::node

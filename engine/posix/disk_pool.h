@@ -29,7 +29,7 @@ namespace wringer::posix {
 
 // Totals over all files of the process.
 struct DiskStats {
-  DurationCounts syncs;  // how long callers waited for file syncs
+  DurationHistogram sync_durations;  // how long callers waited for file syncs
   std::uint64_t bytes_written = 0;
 };
 
@@ -53,13 +53,15 @@ class DiskPool final : private Watcher {
   void RunInlineIfFast(absl::FunctionRef<void()> work);
   // Runs `work` later on a disk thread. Does not wait for it and does not
   // yield.
-  void Start(absl::AnyInvocable<void()> work);
+  void RunDetached(absl::AnyInvocable<void()> work);
 
   // Finishes the running jobs and drops the others. Call it before fibers are
   // unwound, because jobs use the stacks of the waiting fibers.
   void Stop();
 
-  std::size_t waiting() const { return waiting_; }  // fibers in Run
+  std::size_t waiting_fibers() const {
+    return waiting_fibers_;
+  }  // fibers in Run
 
   Nanos Now() const { return loop_->Monotonic(); }
 
@@ -76,17 +78,18 @@ class DiskPool final : private Watcher {
   DiskPool(Loop* loop, int event, std::size_t threads);
   void OnReady(std::uint32_t epoll_events) override;
   void Enqueue(Job* job);
-  void Work();  // the main function of each thread
+  void WorkerLoop();  // the main function of each thread
 
   Loop* const loop_;
-  const int event_;
-  std::size_t waiting_ = 0;
+  const int event_fd_;
+  std::size_t waiting_fibers_ = 0;
   Nanos slow_until_ = 0;  // until then RunInlineIfFast uses the threads
-  int watched_ = 0;       // RunInlineIfFast calls left to check for blocking
-  std::mutex mutex_;      // guards jobs_, done_ and stopped_
-  std::condition_variable wake_;
+  // RunInlineIfFast calls left to check for blocking.
+  int calls_left_to_monitor_ = 0;
+  std::mutex mutex_;  // guards jobs_, finished_jobs_ and stopped_
+  std::condition_variable work_available_;
   std::deque<Job*> jobs_;
-  std::vector<Job*> done_;
+  std::vector<Job*> finished_jobs_;
   bool stopped_ = false;
   std::vector<std::thread> threads_;  // used only by the loop's thread
 };

@@ -8,7 +8,7 @@
 namespace wringer::posix {
 namespace {
 
-absl::StatusCode CodeOf(int number) {
+absl::StatusCode StatusCodeOfErrno(int number) {
   switch (number) {
     case ENOENT:
       return absl::StatusCode::kNotFound;
@@ -42,7 +42,7 @@ absl::StatusCode CodeOf(int number) {
 
 }  // namespace
 
-absl::Status ErrorOf(int number, Slice what) {
+absl::Status StatusFromErrno(int number, Slice what) {
   char text[128];
   // This is the GNU version: it is thread-safe and may return a constant string
   // instead of using `text`.
@@ -51,7 +51,7 @@ absl::Status ErrorOf(int number, Slice what) {
       number == EMFILE   ? " (raise `ulimit -Hn` or LimitNOFILE)"
       : number == ENFILE ? " (raise the sysctl fs.file-max)"
                          : "";
-  return {CodeOf(number), absl::StrCat(what, ": ", words, hint)};
+  return {StatusCodeOfErrno(number), absl::StrCat(what, ": ", words, hint)};
 }
 
 }  // namespace wringer::posix

@@ -10,7 +10,7 @@ namespace wringer::posix {
 // Returns a status such as "fdatasync /g2/log/1: Input/output error". `number`
 // is an errno. EIO becomes kUnavailable; after a read, the caller must turn it
 // into kDataLoss.
-absl::Status ErrorOf(int number, Slice what);
+absl::Status StatusFromErrno(int number, Slice what);
 
 }  // namespace wringer::posix
 

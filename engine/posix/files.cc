@@ -83,7 +83,7 @@ bool IsInMemory(int fd) {
 class SyncTime {
  public:
   explicit SyncTime(DiskPool* pool) : pool_(pool), began_(pool->Now()) {}
-  ~SyncTime() { pool_->stats.syncs.Add(pool_->Now() - began_); }
+  ~SyncTime() { pool_->stats.sync_durations.Add(pool_->Now() - began_); }
   SyncTime(const SyncTime&) = delete;
   SyncTime& operator=(const SyncTime&) = delete;
 
@@ -105,7 +105,7 @@ class PosixFile final : public env::File {
   // Closes on a disk thread: the last close of a removed file frees its blocks,
   // which may take long.
   ~PosixFile() override {
-    pool_->Start([fd = fd_] { ::close(fd); });
+    pool_->RunDetached([fd = fd_] { ::close(fd); });
   }
 
   absl::Status ReadAt(std::uint64_t offset, std::size_t n,
@@ -223,7 +223,7 @@ class PosixFile final : public env::File {
   }
   absl::Status Result(int error, Slice call) const {
     if (error == 0) return absl::OkStatus();
-    return ErrorOf(error, absl::StrCat(call, " ", path_));
+    return StatusFromErrno(error, absl::StrCat(call, " ", path_));
   }
   template <typename Body>
   absl::Status Call(Slice name, Body body) {
@@ -256,7 +256,7 @@ class PosixFiles final : public env::FileSystem {
     struct stat info{};
     if (::fstat(fd, &info) == 0 && S_ISDIR(info.st_mode)) {
       ::close(fd);
-      return ErrorOf(EISDIR, absl::StrCat("open ", path));
+      return StatusFromErrno(EISDIR, absl::StrCat("open ", path));
     }
     return std::make_unique<PosixFile>(pool_, fd, std::string(path),
                                        options.direct, in_memory_);
@@ -379,7 +379,7 @@ class PosixFiles final : public env::FileSystem {
     int error = 0;
     pool_->Run([&] { error = body() < 0 ? errno : 0; });
     if (error == 0) return absl::OkStatus();
-    return ErrorOf(error, absl::StrCat(name, " ", path));
+    return StatusFromErrno(error, absl::StrCat(name, " ", path));
   }
 
   DiskPool* const pool_;
@@ -392,7 +392,7 @@ class PosixFiles final : public env::FileSystem {
 absl::StatusOr<std::unique_ptr<env::FileSystem>> OpenFileSystem(
     const std::string& dir, DiskPool* pool) {
   const int fd = ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return ErrorOf(errno, absl::StrCat("open ", dir));
+  if (fd < 0) return StatusFromErrno(errno, absl::StrCat("open ", dir));
   return std::make_unique<PosixFiles>(pool, fd);
 }
 

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::size_t kLargePage = std::size_t{2} << 20;
 // How much the heap reserves when it grows. Only touched pages take memory.
-constexpr int kReserve = 256 << 20;
-constexpr int kDefaultReserve = 128 << 10;
+constexpr int kHeapReserveBytes = 256 << 20;
+constexpr int kDefaultHeapReserveBytes = 128 << 10;
 // Larger blocks are allocated outside the heap. glibc allows no higher limit.
 constexpr int kHeapBlockMax = 32 << 20;
 
@@ -22,12 +22,12 @@ constexpr int kHeapBlockMax = 32 << 20;
 
 void UseLargePages() {
   ::mallopt(M_MMAP_THRESHOLD, kHeapBlockMax);
-  ::mallopt(M_TOP_PAD, kReserve);
+  ::mallopt(M_TOP_PAD, kHeapReserveBytes);
   // A new heap has less than kLargePage of free space, so this allocation makes
-  // it grow by all of kReserve.
+  // it grow by all of kHeapReserveBytes.
   void* const block = std::malloc(kLargePage);
   if (block == nullptr) {  // the process has a memory limit
-    ::mallopt(M_TOP_PAD, kDefaultReserve);
+    ::mallopt(M_TOP_PAD, kDefaultHeapReserveBytes);
     return;
   }
   const auto ahead =

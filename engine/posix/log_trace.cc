@@ -16,7 +16,7 @@ namespace {
 constexpr char kTimeFormat[] = "%Y-%m-%dT%H:%M:%E3SZ";
 
 // Returns the component called `name`, or kCount if there is none.
-env::Component Find(Slice name) {
+env::Component FindComponent(Slice name) {
   std::size_t i = 0;
   while (i < std::size_t(env::Component::kCount) &&
          env::ComponentName(env::Component(i)) != name) {
@@ -34,7 +34,7 @@ std::string KnownComponents() {
 }
 
 // Returns false if stderr fails, or has no space for `wait_ms`.
-bool Write(Slice text, int wait_ms) {
+bool WriteToStderr(Slice text, int wait_ms) {
   while (!text.empty()) {
     pollfd out{.fd = STDERR_FILENO, .events = POLLOUT, .revents = 0};
     if (::poll(&out, 1, wait_ms) == 0) return false;
@@ -53,7 +53,7 @@ absl::Status LogTrace::SetLevel(Slice level) {
   std::uint32_t on = 0;
   if (level != "info") {
     for (const Slice name : absl::StrSplit(level, ',')) {
-      const env::Component component = Find(name);
+      const env::Component component = FindComponent(name);
       if (component == env::Component::kCount) {
         return absl::InvalidArgumentError(absl::StrCat(
             "log: \"", name, "\" is not one of info", KnownComponents()));
@@ -61,7 +61,7 @@ absl::Status LogTrace::SetLevel(Slice level) {
       on |= Bit(component);
     }
   }
-  on_ = on;
+  enabled_mask_ = on;
   return absl::OkStatus();
 }
 
@@ -69,14 +69,16 @@ void LogTrace::LogAlways(Slice word, Slice detail) {
   const std::string time = absl::FormatTime(
       kTimeFormat, absl::FromUnixNanos(clock_->Wall()), absl::UTCTimeZone());
   line_.clear();
-  if (dropped_ > 0) {
-    absl::StrAppend(&line_, time, " ", name_, " log.dropped lines=", dropped_,
-                    "\n");
+  if (dropped_lines_ > 0) {
+    absl::StrAppend(&line_, time, " ", name_,
+                    " log.dropped lines=", dropped_lines_, "\n");
   }
   absl::StrAppend(&line_, time, " ", name_, " ", word,
                   detail.empty() ? "" : " ", detail, "\n");
   // Wait briefly for a slow reader, but not again for one that is stuck.
-  dropped_ = Write(line_, dropped_ == 0 ? 10 : 0) ? 0 : dropped_ + 1;
+  dropped_lines_ = WriteToStderr(line_, dropped_lines_ == 0 ? 10 : 0)
+                       ? 0
+                       : dropped_lines_ + 1;
 }
 
 }  // namespace wringer::posix

@@ -40,7 +40,7 @@ class LogTrace final : public env::Trace {
   const env::Clock* const clock_;
   const std::string name_;
   std::string line_;
-  std::size_t dropped_ = 0;  // lines since the last one that was written
+  std::size_t dropped_lines_ = 0;  // lines since the last one that was written
 };
 
 }  // namespace wringer::posix

@@ -21,7 +21,7 @@ constexpr Nanos kForever = std::numeric_limits<Nanos>::max();
 constexpr Nanos kMinPollInterval = 50 * kMicrosecond;
 constexpr std::size_t kScratchBytes = 64 << 10;
 
-Nanos Read(clockid_t clock) {
+Nanos ReadClock(clockid_t clock) {
   timespec now{};
   ::clock_gettime(clock, &now);
   return Nanos{now.tv_sec} * kSecond + now.tv_nsec;
@@ -46,21 +46,21 @@ int WaitForEvents(int epoll, epoll_event* events, int most, Nanos max_wait) {
 
 absl::StatusOr<std::unique_ptr<Loop>> Loop::Create() {
   const int epoll = ::epoll_create1(EPOLL_CLOEXEC);
-  if (epoll < 0) return ErrorOf(errno, "epoll");
+  if (epoll < 0) return StatusFromErrno(errno, "epoll");
   return std::unique_ptr<Loop>(new Loop(epoll));
 }
 
-Loop::Loop(int epoll) : epoll_(epoll), scratch_(kScratchBytes, '\0') {}
+Loop::Loop(int epoll) : epoll_fd_(epoll), scratch_(kScratchBytes, '\0') {}
 
 Loop::~Loop() {
   UnwindFibers();
-  ::close(epoll_);
+  ::close(epoll_fd_);
 }
 
 // ---- clocks ----
 
-Nanos Loop::Monotonic() const { return Read(CLOCK_BOOTTIME); }
-Nanos Loop::Wall() const { return Read(CLOCK_REALTIME); }
+Nanos Loop::Monotonic() const { return ReadClock(CLOCK_BOOTTIME); }
+Nanos Loop::Wall() const { return ReadClock(CLOCK_REALTIME); }
 
 // ---- turns ----
 
@@ -72,21 +72,24 @@ void Loop::Run() {
 void Loop::Turn(Nanos max_wait) {
   const Nanos began = Monotonic();
   RunTimers();
-  for (int i = 0; i < kRounds && !ready_.empty() && !stopped_; ++i) RunReady();
+  for (int i = 0; i < kMaxReadyRoundsPerTurn && !ready_.empty() && !stopped_;
+       ++i)
+    RunReady();
   // Move the list out first: OnTurnEnd may call AtTurnEnd for the next turn.
   std::vector<TurnEndHandler*> ends;
-  ends.swap(turn_ends_);
-  turn_ends_.reserve(ends.size());
+  ends.swap(turn_end_handlers_);
+  turn_end_handlers_.reserve(ends.size());
   for (TurnEndHandler* end : ends) {
     if (end != nullptr) end->OnTurnEnd();
   }
   const Nanos worked = Monotonic() - began;
   ++stats_.turns;
   RecordTurnTime(worked);
-  const bool busy = !ready_.empty() || !turn_ends_.empty();
+  const bool busy = !ready_.empty() || !turn_end_handlers_.empty();
   // If work is left and the last poll was very recent, skip the poll. Otherwise
   // fibers that only use files would spend much of their time polling.
-  if (busy && !stopped_ && began + worked < polled_ + kMinPollInterval) return;
+  if (busy && !stopped_ && began + worked < polled_at_ + kMinPollInterval)
+    return;
   Poll(stopped_ || busy ? 0 : std::min(max_wait, UntilNextTimer()));
 }
 
@@ -97,7 +100,7 @@ void Loop::RecordTurnTime(Nanos worked) {
 
 void Loop::RunReady() {
   for (std::size_t left = ready_.size(); left > 0; --left) {
-    Ready next = std::move(ready_.front());
+    ReadyTask next = std::move(ready_.front());
     ready_.pop_front();
     if (next.fiber != nullptr) {
       Resume(next.fiber);
@@ -111,7 +114,7 @@ void Loop::RunTimers() {
   if (timers_.empty()) return;
   const Nanos now = Monotonic();
   // Timers armed from now on wait for the next turn.
-  const std::uint64_t newest = last_timer_;
+  const std::uint64_t newest = last_timer_id_;
   while (!timers_.empty()) {
     const auto first = timers_.begin();
     if (first->first.first > now || first->first.second > newest) return;
@@ -134,25 +137,25 @@ Nanos Loop::UntilNextTimer() const {
 void Loop::Poll(Nanos max_wait) {
   std::array<epoll_event, 256> events;
   const int count =
-      WaitForEvents(epoll_, events.data(), int(events.size()), max_wait);
-  woke_ = Monotonic();
+      WaitForEvents(epoll_fd_, events.data(), int(events.size()), max_wait);
+  woke_at_ = Monotonic();
   for (int i = 0; i < count; ++i) {
     const epoll_event& event = events[std::size_t(i)];
     // The watcher may have been removed by the handler of an earlier event.
     Watcher* const watcher = watchers_[std::size_t(event.data.fd)];
     if (watcher != nullptr) watcher->OnReady(event.events);
   }
-  polled_ = Monotonic();
-  RecordTurnTime(polled_ - woke_);
+  polled_at_ = Monotonic();
+  RecordTurnTime(polled_at_ - woke_at_);
 }
 
 void Loop::Post(absl::AnyInvocable<void()> handler) {
   ready_.push_back({.fiber = nullptr, .handler = std::move(handler)});
 }
 
-void Loop::Forget(const TurnEndHandler* target) {
+void Loop::CancelAtTurnEnd(const TurnEndHandler* target) {
   std::replace_if(
-      turn_ends_.begin(), turn_ends_.end(),
+      turn_end_handlers_.begin(), turn_end_handlers_.end(),
       [target](const TurnEndHandler* end) { return end == target; }, nullptr);
 }
 
@@ -160,13 +163,13 @@ void Loop::Watch(int fd, std::uint32_t events, Watcher* watcher) {
   const auto index = std::size_t(fd);
   if (index >= watchers_.size()) watchers_.resize(index + 1);
   const bool known = watchers_[index] != nullptr;
-  if (!known) ++watched_;
+  if (!known) ++watcher_count_;
   watchers_[index] = watcher;
   epoll_event event{};
   event.events = events;
   event.data.fd = fd;
   const int done =
-      ::epoll_ctl(epoll_, known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
+      ::epoll_ctl(epoll_fd_, known ? EPOLL_CTL_MOD : EPOLL_CTL_ADD, fd, &event);
   WR_CHECK(done == 0);
 }
 
@@ -174,15 +177,15 @@ void Loop::Unwatch(int fd) {
   const auto index = std::size_t(fd);
   if (index >= watchers_.size() || watchers_[index] == nullptr) return;
   watchers_[index] = nullptr;
-  --watched_;
-  ::epoll_ctl(epoll_, EPOLL_CTL_DEL, fd, nullptr);
+  --watcher_count_;
+  ::epoll_ctl(epoll_fd_, EPOLL_CTL_DEL, fd, nullptr);
 }
 
 // ---- fibers ----
 
 env::FiberId Loop::Spawn(Slice name, absl::AnyInvocable<void()> body) {
-  WR_CHECK(!dead_);
-  const std::uint64_t id = ++last_fiber_;
+  WR_CHECK(!fibers_unwound_);
+  const std::uint64_t id = ++last_fiber_id_;
   fiber::Fiber* const fiber = pool_.Create(std::move(body), this, id);
   fibers_.try_emplace(id, NamedFiber{fiber, std::string(name)});
   MakeRunnable(fiber);
@@ -190,7 +193,7 @@ env::FiberId Loop::Spawn(Slice name, absl::AnyInvocable<void()> body) {
 }
 
 void Loop::MakeRunnable(fiber::Fiber* fiber) {
-  fiber->set_note(std::uint8_t(Wait::kRunnable));
+  fiber->set_owner_state(std::uint8_t(WaitState::kRunnable));
   ready_.push_back({.fiber = fiber, .handler = nullptr});
 }
 
@@ -201,26 +204,27 @@ void Loop::Resume(fiber::Fiber* fiber) {
   pool_.Destroy(fiber);
 }
 
-void Loop::Suspend(Wait wait) {
+void Loop::Suspend(WaitState wait) {
   fiber::Fiber* const fiber = pool_.current();
   WR_CHECK_MSG(fiber != nullptr, "a handler may not wait: only fibers may");
-  fiber->set_note(std::uint8_t(wait));
+  fiber->set_owner_state(std::uint8_t(wait));
   fiber->Suspend();
 }
 
 void Loop::Sleep(Nanos d) {
   Arm(d, {.target = nullptr, .cookie = 0, .fiber = pool_.current()});
-  Suspend(Wait::kAsleep);
+  Suspend(WaitState::kAsleep);
 }
 
-void Loop::Park() { Suspend(Wait::kParked); }
+void Loop::Park() { Suspend(WaitState::kParked); }
 
 void Loop::Unpark(env::FiberId id) {
-  if (dead_) return;
+  if (fibers_unwound_) return;
   const auto it = fibers_.find(id.value());
   if (it == fibers_.end()) return;
   fiber::Fiber* const fiber = it->second.fiber;
-  if (Wait(fiber->note()) == Wait::kParked) MakeRunnable(fiber);
+  if (WaitState(fiber->owner_state()) == WaitState::kParked)
+    MakeRunnable(fiber);
 }
 
 env::FiberId Loop::self() const {
@@ -234,7 +238,7 @@ void Loop::Exit() {
 }
 
 void Loop::UnwindFibers() {
-  dead_ = true;
+  fibers_unwound_ = true;
   for (const auto& [id, named] : fibers_) {
     named.fiber->Unwind();
     pool_.Destroy(named.fiber);
@@ -250,7 +254,7 @@ void Loop::UnwindFibers() {
 env::TimerId Loop::Arm(Nanos d, Timer timer) {
   const Nanos now = Monotonic();
   const Nanos deadline = d < kForever - now ? now + d : kForever;
-  const std::uint64_t id = ++last_timer_;
+  const std::uint64_t id = ++last_timer_id_;
   timers_.emplace(TimerKey{deadline, id}, timer);
   deadlines_.emplace(id, deadline);
   return env::TimerId{id};

@@ -3,10 +3,11 @@
 // One turn of the loop:
 //   1. Run everything that is ready, in order: due timers, woken fibers, posted
 //      handlers. Fibers and posted handlers that become ready during this step
-//      run in the same turn, in up to kRounds rounds; new timers do not. This
-//      is faster, because a request passes through several handlers and fibers,
-//      and polling the file descriptors takes longer than most of those steps.
-//   2. Call the TurnEnds registered in this turn: sockets send the data that
+//      run in the same turn, in up to kMaxReadyRoundsPerTurn rounds; new timers
+//      do not. This is faster, because a request passes through several
+//      handlers and fibers, and polling the file descriptors takes longer than
+//      most of those steps.
+//   2. Call the handlers registered in this turn: sockets send the data that
 //      was collected for them.
 //   3. Wait for file descriptors until the next timer is due, or not at all if
 //      something is ready. Then call the watchers of the ready descriptors.
@@ -78,21 +79,23 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   // Calls `handler` after the caller has returned, in this turn or the next.
   void Post(absl::AnyInvocable<void()> handler);
   // Calls `target` once, the next time that the loop begins step 2. REQUIRES:
-  // `target` is not already waiting for that call. Call Forget() before
-  // `target` is destroyed.
-  void AtTurnEnd(TurnEndHandler* target) { turn_ends_.push_back(target); }
-  void Forget(const TurnEndHandler* target);
+  // `target` is not already waiting for that call. Call CancelAtTurnEnd()
+  // before `target` is destroyed.
+  void AtTurnEnd(TurnEndHandler* target) {
+    turn_end_handlers_.push_back(target);
+  }
+  void CancelAtTurnEnd(const TurnEndHandler* target);
 
   // Watches `fd` for these epoll events. Replaces an earlier Watch of `fd`.
   void Watch(int fd, std::uint32_t events, Watcher* watcher);
   void Unwatch(int fd);
   // True if no other fiber is ready and no message can arrive, because at most
   // one descriptor is watched (the DiskPool's eventfd).
-  bool is_idle() const { return ready_.empty() && watched_ <= 1; }
+  bool is_idle() const { return ready_.empty() && watcher_count_ <= 1; }
   // A read buffer shared by all sockets, for one read at a time.
   std::string& scratch() { return scratch_; }
   // When the loop last learned which descriptors are ready.
-  Nanos woke_at() const { return woke_; }
+  Nanos woke_at() const { return woke_at_; }
   const LoopStats& stats() const { return stats_; }
 
   // env::Clock. The monotonic clock continues while the machine is suspended.
@@ -115,8 +118,8 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   void Charge(Nanos) override {}
 
  private:
-  enum class Wait : std::uint8_t { kRunnable, kParked, kAsleep };
-  struct Ready {
+  enum class WaitState : std::uint8_t { kRunnable, kParked, kAsleep };
+  struct ReadyTask {
     fiber::Fiber* fiber = nullptr;  // null: call `handler`
     absl::AnyInvocable<void()> handler;
   };
@@ -132,34 +135,35 @@ class Loop final : public env::Clock, public env::Fibers, public env::Cpu {
   // Timers with equal deadlines fire in the order in which they were armed.
   using TimerKey = std::pair<Nanos, std::uint64_t>;
 
-  static constexpr int kRounds = 8;
+  static constexpr int kMaxReadyRoundsPerTurn = 8;
 
   explicit Loop(int epoll);
   void RunReady();
   void RunTimers();
   void Resume(fiber::Fiber* fiber);
   void MakeRunnable(fiber::Fiber* fiber);
-  void Suspend(Wait wait);
+  void Suspend(WaitState wait);
   void Poll(Nanos max_wait);
   void RecordTurnTime(Nanos worked);
   Nanos UntilNextTimer() const;
   env::TimerId Arm(Nanos d, Timer timer);
 
-  const int epoll_;
+  const int epoll_fd_;
   bool stopped_ = false;
-  Nanos woke_ = 0;
-  Nanos polled_ = 0;   // when Poll last returned
-  bool dead_ = false;  // UnwindFibers was called
-  std::deque<Ready> ready_;
-  std::vector<TurnEndHandler*> turn_ends_;  // null: removed by Forget
-  std::vector<Watcher*> watchers_;          // indexed by file descriptor
-  std::size_t watched_ = 0;                 // number of non-null watchers
+  Nanos woke_at_ = 0;
+  Nanos polled_at_ = 0;          // when Poll last returned
+  bool fibers_unwound_ = false;  // UnwindFibers was called
+  std::deque<ReadyTask> ready_;
+  // null: removed by CancelAtTurnEnd.
+  std::vector<TurnEndHandler*> turn_end_handlers_;
+  std::vector<Watcher*> watchers_;  // indexed by file descriptor
+  std::size_t watcher_count_ = 0;   // number of non-null watchers
   std::map<TimerKey, Timer> timers_;
   absl::flat_hash_map<std::uint64_t, Nanos> deadlines_;  // by timer id
-  std::uint64_t last_timer_ = 0;
+  std::uint64_t last_timer_id_ = 0;
   fiber::FiberPool pool_;
   std::map<std::uint64_t, NamedFiber> fibers_;  // oldest first
-  std::uint64_t last_fiber_ = 0;
+  std::uint64_t last_fiber_id_ = 0;
   std::string scratch_;
   LoopStats stats_;
 };

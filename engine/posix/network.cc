@@ -14,8 +14,8 @@ namespace wringer::posix {
 namespace {
 
 // How many buffers are kept for reuse, and the size of the largest one kept.
-constexpr std::size_t kBuffers = 256;
-constexpr std::size_t kBufferBytes = 64 << 10;
+constexpr std::size_t kMaxPooledBuffers = 256;
+constexpr std::size_t kMaxPooledBufferBytes = 64 << 10;
 // Limits for incoming connections that have not authenticated yet. Each new
 // connection closes the oldest ones if there are too many, and those that have
 // taken too long.
@@ -38,7 +38,7 @@ class PosixBus final : public env::MessageBus {
   void Send(NodeId to, std::string bytes) override {
     network_->Send(endpoint_, to, std::move(bytes));
   }
-  bool Backlogged(NodeId) const override { return network_->Backlogged(); }
+  bool IsBacklogged(NodeId) const override { return network_->IsBacklogged(); }
   void SendUrgent(NodeId to, std::string bytes) override {
     network_->Send(endpoint_, to, std::move(bytes), /*ahead=*/true);
   }
@@ -46,7 +46,7 @@ class PosixBus final : public env::MessageBus {
     network_->endpoints_[endpoint_] = receiver;
   }
   Nanos QueueingDelay() const override {
-    return network_->loop_->Monotonic() - network_->arrived_;
+    return network_->loop_->Monotonic() - network_->message_arrived_at_;
   }
 
  private:
@@ -58,8 +58,9 @@ absl::StatusOr<std::unique_ptr<Network>> Network::Create(
     const NetworkOptions& options, Loop* loop, DiskPool* pool,
     env::Trace* trace) {
   std::unique_ptr<Network> network(new Network(options, loop, pool, trace));
-  if (options.listen.empty()) return network;
-  WR_ASSIGN_OR_RETURN(const Address address, ResolveAddress(options.listen));
+  if (options.listen_address.empty()) return network;
+  WR_ASSIGN_OR_RETURN(const Address address,
+                      ResolveAddress(options.listen_address));
   WR_ASSIGN_OR_RETURN(
       network->listener_,
       Listener::Create(loop, address,
@@ -123,7 +124,7 @@ bool Network::connected(NodeId peer) const {
 // ---- messages ----
 
 // Data for any node counts, because all connections share the network port.
-bool Network::Backlogged() {
+bool Network::IsBacklogged() {
   constexpr std::size_t kNoticeable = 64 << 10;
   constexpr Nanos kMeasureEvery = 10 * kMillisecond;  // it needs system calls
   if (loop_->woke_at() >= measure_backlog_at_) {
@@ -139,8 +140,8 @@ bool Network::Backlogged() {
 void Network::Send(NodeId from, NodeId to, std::string bytes, bool ahead) {
   ++stats_.sent;
   if (HostOf(to) == options_.self) {
-    if (local_.empty()) loop_->Post([this] { DeliverLocal(); });
-    local_.push_back({from, to, std::move(bytes), loop_->Monotonic()});
+    if (local_messages_.empty()) loop_->Post([this] { DeliverLocal(); });
+    local_messages_.push_back({from, to, std::move(bytes), loop_->Monotonic()});
     return;
   }
   const auto& links = ahead ? urgent_links_ : links_;
@@ -156,9 +157,9 @@ void Network::Send(NodeId from, NodeId to, std::string bytes, bool ahead) {
 void Network::DeliverLocal() {
   // Messages that the receivers send now wait for the next DeliverLocal.
   std::deque<LocalMessage> messages;
-  messages.swap(local_);
+  messages.swap(local_messages_);
   for (LocalMessage& message : messages) {
-    Deliver(message.from, message.to, message.bytes, message.sent);
+    Deliver(message.from, message.to, message.bytes, message.sent_at);
     RecycleBuffer(std::move(message.bytes));
   }
 }
@@ -170,7 +171,7 @@ void Network::Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived) {
     return;
   }
   ++stats_.received;
-  arrived_ = arrived;
+  message_arrived_at_ = arrived;
   endpoint->second->OnMessage(from, bytes);
 }
 
@@ -189,16 +190,18 @@ void Network::ReportDisconnected(NodeId peer) {
 }
 
 std::string Network::TakeBuffer() {
-  if (buffers_.empty()) return {};
-  std::string buffer = std::move(buffers_.back());
-  buffers_.pop_back();
+  if (buffer_pool_.empty()) return {};
+  std::string buffer = std::move(buffer_pool_.back());
+  buffer_pool_.pop_back();
   return buffer;
 }
 
 void Network::RecycleBuffer(std::string buffer) {
-  if (buffers_.size() >= kBuffers || buffer.capacity() > kBufferBytes) return;
+  if (buffer_pool_.size() >= kMaxPooledBuffers ||
+      buffer.capacity() > kMaxPooledBufferBytes)
+    return;
   buffer.clear();
-  buffers_.push_back(std::move(buffer));
+  buffer_pool_.push_back(std::move(buffer));
 }
 
 // ---- incoming connections ----
@@ -208,7 +211,7 @@ void Network::OnAccept(int fd) {
   std::size_t strangers = 0;
   for (auto it = incoming_.rbegin(); it != incoming_.rend(); ++it) {
     if ((*it)->authenticated()) continue;
-    const bool late = now - (*it)->since() > kAuthTimeout;
+    const bool late = now - (*it)->accepted_at() > kAuthTimeout;
     if (++strangers >= kMaxUnauthenticated || late) (*it)->Close();
   }
   incoming_.push_back(std::make_unique<IncomingLink>(this, fd));
@@ -227,7 +230,7 @@ void Network::Drop(IncomingLink* link) {
 }
 
 void Network::LogAlways(Slice word, Slice detail) {
-  if (trace_->on(env::Component::kNetwork)) {
+  if (trace_->enabled(env::Component::kNetwork)) {
     trace_->Log(env::Component::kNetwork, word, detail);
   }
 }

@@ -68,11 +68,12 @@ struct NetworkOptions {
   // the other.
   std::string secret{};
   std::shared_ptr<const TlsContext> tls{};  // null: nothing is encrypted
-  std::string listen{};  // address for other nodes to connect to; empty: none
+  // Address for other nodes to connect to; empty: none.
+  std::string listen_address{};
   // Addresses of the other nodes. Host names are allowed.
   std::map<NodeId, std::string> peers{};
-  std::size_t queue_bytes = 64 << 20;  // limit for the queue to one peer
-  std::size_t message_bytes = 16 << 20;
+  std::size_t max_queue_bytes = 64 << 20;  // limit for the queue to one peer
+  std::size_t max_message_bytes = 16 << 20;
   // Timeout for connecting and receiving the proof of the peer.
   Nanos dial_timeout = 5 * kSecond;
   // Pause before connecting again, doubled after each failure.
@@ -121,13 +122,13 @@ class Network {
     NodeId from;
     NodeId to;
     std::string bytes;
-    Nanos sent = 0;
+    Nanos sent_at = 0;
   };
 
   Network(const NetworkOptions& options, Loop* loop, DiskPool* pool,
           env::Trace* trace);
   void Send(NodeId from, NodeId to, std::string bytes, bool ahead = false);
-  bool Backlogged();
+  bool IsBacklogged();
   void DeliverLocal();
   // `arrived`: the message has been at this machine at least since then.
   void Deliver(NodeId from, NodeId to, Slice bytes, Nanos arrived);
@@ -153,11 +154,12 @@ class Network {
   env::Trace* const trace_;
   std::vector<std::string> secrets_;  // never empty
   NetworkStats stats_;
-  Nanos arrived_ = 0;  // of the message that is being delivered
+  Nanos message_arrived_at_ = 0;  // of the message that is being delivered
   std::map<NodeId, env::MessageReceiver*> endpoints_;
-  std::deque<LocalMessage> local_;  // between endpoints of this process
-  std::set<NodeId> disconnected_;   // peers that are about to be reported
-  std::vector<std::string> buffers_;
+  // Between endpoints of this process.
+  std::deque<LocalMessage> local_messages_;
+  std::set<NodeId> disconnected_;  // peers that are about to be reported
+  std::vector<std::string> buffer_pool_;
   std::map<NodeId, std::unique_ptr<PeerLink>> links_;
   std::map<NodeId, std::unique_ptr<PeerLink>> urgent_links_;
   bool backlogged_ = false;

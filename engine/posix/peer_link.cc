@@ -18,8 +18,8 @@ Handshake NewHandshake(const NetworkOptions& options, NodeId other) {
   return {
       .cluster = options.cluster,
       .self = options.self,
-      .other = other,
-      .random = {Handshake::kBindingMarker << 32 | Entropy() >> 32, Entropy()}};
+      .peer = other,
+      .nonce = {Handshake::kBindingMarker << 32 | Entropy() >> 32, Entropy()}};
 }
 
 }  // namespace
@@ -29,8 +29,8 @@ void EncodeHandshake(const Handshake& opening, std::string* out) {
   writer.U32(kMagic);
   writer.U64(opening.cluster);
   writer.U32(opening.self.value());
-  writer.U32(opening.other.value());
-  for (const std::uint64_t random : opening.random) writer.U64(random);
+  writer.U32(opening.peer.value());
+  for (const std::uint64_t random : opening.nonce) writer.U64(random);
 }
 
 std::optional<Handshake> DecodeHandshake(Slice bytes) {
@@ -39,8 +39,8 @@ std::optional<Handshake> DecodeHandshake(Slice bytes) {
   Handshake opening;
   opening.cluster = in.U64();
   opening.self = NodeId(in.U32());
-  opening.other = NodeId(in.U32());
-  for (std::uint64_t& random : opening.random) random = in.U64();
+  opening.peer = NodeId(in.U32());
+  for (std::uint64_t& random : opening.nonce) random = in.U64();
   if (!in.ok()) return std::nullopt;
   return opening;
 }
@@ -61,23 +61,24 @@ PeerLink::PeerLink(Network* network, NodeId peer, std::string address)
     : network_(network),
       peer_(peer),
       address_(std::move(address)),
-      jitter_(RandomStream(network->options_.cluster, Purpose("posix.redial"),
+      jitter_(RandomStream(network->options_.cluster, PurposeId("posix.redial"),
                            network->options_.self.value(), peer.value())) {}
 
 PeerLink::~PeerLink() { network_->loop_->CancelTimer(timer_); }
 
 void PeerLink::Send(NodeId from, NodeId to, Slice bytes) {
   std::string* const out = connected() ? socket_->output() : &queue_;
-  const std::size_t waiting = connected() ? socket_->unsent() : queue_.size();
+  const std::size_t waiting =
+      connected() ? socket_->unsent_bytes() : queue_.size();
   // Clients send a request again if they get no reply. Their messages must not
   // fill the queue, because a broken connection between replicas causes
   // elections.
   if ((IsClient(from) || IsClient(to)) &&
-      waiting > network_->options_.queue_bytes / 2) {
+      waiting > network_->options_.max_queue_bytes / 2) {
     ++network_->stats_.dropped;
     return;
   }
-  if (waiting + bytes.size() > network_->options_.queue_bytes) {
+  if (waiting + bytes.size() > network_->options_.max_queue_bytes) {
     ++network_->stats_.dropped;
     return Disconnect(absl::ResourceExhaustedError("the send queue is full"));
   }
@@ -88,11 +89,11 @@ void PeerLink::Send(NodeId from, NodeId to, Slice bytes) {
     writer.U32(to.value());
   }
   out->append(bytes.data(), bytes.size());
-  ++queued_;
+  ++unsent_messages_;
   if (connected()) return socket_->Flush();
   if (state_ == State::kIdle) Dial();
   // The client should not wait for the next attempt to connect.
-  if (state_ == State::kWaiting && IsClient(from)) {
+  if (state_ == State::kBackoff && IsClient(from)) {
     network_->ReportDisconnected(peer_);
   }
 }
@@ -117,9 +118,9 @@ void PeerLink::OnResolved(const absl::StatusOr<Address>& address) {
   state_ = State::kDialling;
   peer_handshake_.clear();
   SocketHandler* const user = this;
-  socket_ =
-      std::make_unique<Socket>(network_->loop_, *address, user,
-                               network_->TlsFor(TlsStream::Role::kConnects));
+  socket_ = std::make_unique<Socket>(
+      network_->loop_, *address, user,
+      network_->TlsFor(TlsStream::Role::kConnectingPeer));
   // We need our own timeout: if the peer loses power after it has received the
   // opening, TCP has nothing to retransmit and reports no error.
   timer_ = network_->loop_->ArmTimer(network_->options_.dial_timeout, this, 0);
@@ -140,7 +141,7 @@ void PeerLink::OnBytes(Slice bytes) {
   const std::optional<Handshake> opening = DecodeHandshake(peer_handshake_);
   const NetworkOptions& options = network_->options_;
   if (!opening || opening->cluster != options.cluster ||
-      opening->self != peer_ || opening->other != options.self) {
+      opening->self != peer_ || opening->peer != options.self) {
     ++network_->stats_.refused;
     return Disconnect(
         absl::PermissionDeniedError("the address belongs to another node"));
@@ -165,7 +166,7 @@ void PeerLink::OnBytes(Slice bytes) {
       HandshakeMac(secret_, Side::kConnected, handshake_, *opening, binding));
   state_ = State::kOpen;
   network_->loop_->CancelTimer(timer_);
-  pause_ = 0;
+  redial_backoff_ = 0;
   ++network_->stats_.connects;
   network_->LogAlways("peer.up", NodeName(peer_));
   socket_->output()->append(queue_);
@@ -174,27 +175,27 @@ void PeerLink::OnBytes(Slice bytes) {
 }
 
 void PeerLink::OnSent() {
-  if (connected()) queued_ = 0;
+  if (connected()) unsent_messages_ = 0;
 }
 
 void PeerLink::OnClosed(const absl::Status& why) { Disconnect(why); }
 
 // All queued messages are lost with the connection, as described in network.h.
 void PeerLink::Disconnect(const absl::Status& why) {
-  network_->stats_.dropped += queued_;
-  queued_ = 0;
+  network_->stats_.dropped += unsent_messages_;
+  unsent_messages_ = 0;
   queue_.clear();
-  if (state_ == State::kWaiting) return;
+  if (state_ == State::kBackoff) return;
   if (absl::IsPermissionDenied(why)) {
     network_->Warn(peer_, absl::StrCat("connection to ", NodeName(peer_), ": ",
                                        why.message()));
   }
-  if (connected() || pause_ == 0) {
+  if (connected() || redial_backoff_ == 0) {
     network_->LogAlways("peer.down",
                         absl::StrCat(NodeName(peer_), ": ",
                                      why.ok() ? "closed" : why.message()));
   }
-  state_ = State::kWaiting;
+  state_ = State::kBackoff;
   network_->ReportDisconnected(peer_);
   network_->loop_->CancelTimer(timer_);
   if (socket_ != nullptr) {
@@ -204,9 +205,10 @@ void PeerLink::Disconnect(const absl::Status& why) {
         [dead = std::move(socket_)]() mutable { dead.reset(); });
   }
   const NetworkOptions& options = network_->options_;
-  pause_ = std::clamp(pause_ * 2, options.redial_min, options.redial_max);
-  timer_ =
-      network_->loop_->ArmTimer(jitter_.Between(pause_ / 2, pause_), this, 0);
+  redial_backoff_ =
+      std::clamp(redial_backoff_ * 2, options.redial_min, options.redial_max);
+  timer_ = network_->loop_->ArmTimer(
+      jitter_.Between(redial_backoff_ / 2, redial_backoff_), this, 0);
 }
 
 void PeerLink::OnTimer(std::uint64_t) {
@@ -222,7 +224,7 @@ void PeerLink::OnTimer(std::uint64_t) {
 
 void IncomingLink::OnBytes(Slice bytes) {
   input_.append(bytes.data(), bytes.size());
-  if (peer_ == kNoNode && !Open()) return;
+  if (peer_ == kNoNode && !ReceiveHandshake()) return;
   if (!expected_mac_.empty() && !VerifyMac()) return;
   std::size_t at = 0;
   while (!socket_.closed() && DeliverNextMessage(&at)) {
@@ -230,12 +232,12 @@ void IncomingLink::OnBytes(Slice bytes) {
   input_.erase(0, at);
 }
 
-bool IncomingLink::Open() {
+bool IncomingLink::ReceiveHandshake() {
   if (input_.size() < Handshake::kBytes) return false;
   const std::optional<Handshake> opening = DecodeHandshake(input_);
   const NetworkOptions& options = network_->options_;
   if (!opening || opening->cluster != options.cluster ||
-      opening->other != options.self || !IsReplica(opening->self)) {
+      opening->peer != options.self || !IsReplica(opening->self)) {
     Refuse(opening
                ? absl::StrCat(
                      NodeName(opening->self),
@@ -282,7 +284,7 @@ bool IncomingLink::DeliverNextMessage(std::size_t* at) {
   const std::uint32_t size = in.U32();
   const NodeId from(in.U32());
   const NodeId to(in.U32());
-  const std::size_t limit = network_->options_.message_bytes;
+  const std::size_t limit = network_->options_.max_message_bytes;
   if (size > limit) {
     Refuse(absl::StrCat(NodeName(peer_), " sent a message of ", size,
                         " bytes; the limit is ", limit));

@@ -21,15 +21,15 @@ struct Handshake {
   static constexpr std::size_t kBytes = 4 + 8 + 4 + 4 + 2 * 8;
   std::uint64_t cluster = 0;
   NodeId self;
-  NodeId other;
+  NodeId peer;
   // New for each connection, so that an old proof cannot be used again.
-  std::array<std::uint64_t, 2> random{};
+  std::array<std::uint64_t, 2> nonce{};
 
   // A node that supports channel binding writes kBindingMarker into the upper
   // half of random[0], where older nodes accept any number. An attacker cannot
   // remove it, because the proofs cover it (compare RFC 8446, section 4.1.3).
   static constexpr std::uint64_t kBindingMarker = 0x444e4942;  // "BIND"
-  bool supports_binding() const { return random[0] >> 32 == kBindingMarker; }
+  bool supports_binding() const { return nonce[0] >> 32 == kBindingMarker; }
 };
 void EncodeHandshake(const Handshake& opening, std::string* out);
 // Returns nullopt if the bytes do not begin with a valid handshake.
@@ -67,7 +67,7 @@ class PeerLink final : private SocketHandler, private env::TimerTarget {
     kResolving,  // looking up the address, on a fiber
     kDialling,   // connecting, or waiting for the other side's proof
     kOpen,
-    kWaiting,  // pausing before the next attempt
+    kBackoff,  // pausing before the next attempt
   };
 
   void Dial();
@@ -85,14 +85,14 @@ class PeerLink final : private SocketHandler, private env::TimerTarget {
   std::string secret_;
   State state_ = State::kIdle;
   RandomStream jitter_;
-  Nanos pause_ = 0;
-  env::TimerId timer_;  // ends kDialling or kWaiting
+  Nanos redial_backoff_ = 0;
+  env::TimerId timer_;  // ends kDialling or kBackoff
   std::unique_ptr<Socket> socket_;
   Handshake handshake_;         // sent on this connection
   std::string queue_;           // messages that wait for the connection
   std::string peer_handshake_;  // handshake and proof of the peer, so far
   // Messages in queue_, and those given to the socket since it was last empty.
-  std::uint64_t queued_ = 0;
+  std::uint64_t unsent_messages_ = 0;
 };
 
 // A connection that another node opened to this one.
@@ -100,21 +100,21 @@ class IncomingLink final : private SocketHandler {
  public:
   IncomingLink(Network* network, int fd)
       : network_(network),
-        since_(network->loop_->Monotonic()),
+        accepted_at_(network->loop_->Monotonic()),
         socket_(network->loop_, fd, this,
-                network->TlsFor(TlsStream::Role::kAccepts)) {}
+                network->TlsFor(TlsStream::Role::kAcceptingPeer)) {}
 
   // True once the other side has proved that it is a node of this cluster.
   bool authenticated() const {
     return peer_ != kNoNode && expected_mac_.empty();
   }
-  Nanos since() const { return since_; }
+  Nanos accepted_at() const { return accepted_at_; }
   void Close() { socket_.Close(); }
   // The secret with which the connection is opened; at first "".
   const std::string& secret() const { return secret_; }
 
  private:
-  bool Open();
+  bool ReceiveHandshake();
   // Checks the proof. Returns false if it is wrong or not complete.
   bool VerifyMac();
   void Refuse(Slice why);
@@ -126,7 +126,7 @@ class IncomingLink final : private SocketHandler {
   void OnClosed(const absl::Status& why) override;
 
   Network* const network_;
-  const Nanos since_;
+  const Nanos accepted_at_;
   Socket socket_;
   NodeId peer_;               // 0 until the handshake was received
   std::string expected_mac_;  // expected from the peer; empty once received

@@ -13,7 +13,7 @@
 namespace wringer::posix {
 namespace {
 
-sigset_t SetOf(const std::vector<int>& signals) {
+sigset_t MakeSignalSet(const std::vector<int>& signals) {
   sigset_t set;
   ::sigemptyset(&set);
   for (const int signal : signals) ::sigaddset(&set, signal);
@@ -23,7 +23,7 @@ sigset_t SetOf(const std::vector<int>& signals) {
 }  // namespace
 
 void BlockSignals(const std::vector<int>& signals) {
-  const sigset_t set = SetOf(signals);
+  const sigset_t set = MakeSignalSet(signals);
   ::sigprocmask(SIG_BLOCK, &set, nullptr);
   ::signal(SIGPIPE, SIG_IGN);
 }
@@ -31,9 +31,9 @@ void BlockSignals(const std::vector<int>& signals) {
 absl::StatusOr<std::unique_ptr<Signals>> Signals::Create(
     Loop* loop, const std::vector<int>& signals,
     absl::AnyInvocable<void(int signal)> on_signal) {
-  const sigset_t set = SetOf(signals);
+  const sigset_t set = MakeSignalSet(signals);
   const int fd = ::signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC);
-  if (fd < 0) return ErrorOf(errno, "signalfd");
+  if (fd < 0) return StatusFromErrno(errno, "signalfd");
   return std::unique_ptr<Signals>(new Signals(loop, fd, std::move(on_signal)));
 }
 

@@ -24,14 +24,14 @@ Fd OpenFile(const std::string& path, int flags) {
 absl::StatusOr<std::string> ReadFile(const std::string& path,
                                      std::size_t most) {
   const Fd file = OpenFile(path, O_RDONLY);
-  if (!file.ok()) return ErrorOf(errno, path);
+  if (!file.ok()) return StatusFromErrno(errno, path);
   std::string text;
   for (char buffer[4096];;) {
     const ssize_t got =
         ::read(file.get(), buffer, std::min(sizeof buffer, most - text.size()));
     if (got == 0) return text;
     if (got > 0) text.append(buffer, std::size_t(got));
-    if (got < 0 && errno != EINTR) return ErrorOf(errno, path);
+    if (got < 0 && errno != EINTR) return StatusFromErrno(errno, path);
   }
 }
 
@@ -39,7 +39,7 @@ absl::Status WriteAll(int fd, Slice bytes, Slice what) {
   while (!bytes.empty()) {
     const ssize_t put = ::write(fd, bytes.data(), bytes.size());
     if (put < 0 && errno == EINTR) continue;
-    if (put < 0) return ErrorOf(errno, what);
+    if (put < 0) return StatusFromErrno(errno, what);
     bytes.remove_prefix(std::size_t(put));
   }
   return absl::OkStatus();
@@ -49,7 +49,7 @@ absl::Status SyncPath(const std::string& path) {
   const std::string what = "cannot sync " + path;
   const Fd file = OpenFile(path, O_RDONLY);
   const bool done = file.ok() && ::fsync(file.get()) == 0;
-  return done ? absl::OkStatus() : ErrorOf(errno, what);
+  return done ? absl::OkStatus() : StatusFromErrno(errno, what);
 }
 
 absl::Status MakeDurableDir(const std::string& path) {
@@ -59,7 +59,7 @@ absl::Status MakeDurableDir(const std::string& path) {
     if (::mkdir(dir.c_str(), 0777) == 0) {
       WR_RETURN_IF_ERROR(SyncPath(dir + "/.."));
     } else if (errno != EEXIST) {
-      return ErrorOf(errno, dir);
+      return StatusFromErrno(errno, dir);
     }
   }
   return absl::OkStatus();
@@ -79,12 +79,12 @@ absl::Status ReplaceFile(const std::string& path, Slice text, Owner owner) {
       file.ok() && place.ok() && ::fstat(place.get(), &info) == 0 &&
       (owner == Owner::kThisUser || ::geteuid() != 0 || info.st_uid == 0 ||
        ::fchown(file.get(), info.st_uid, info.st_gid) == 0);
-  if (!created) return ErrorOf(errno, what);
+  if (!created) return StatusFromErrno(errno, what);
   WR_RETURN_IF_ERROR(WriteAll(file.get(), text, what));
   const bool done = ::fsync(file.get()) == 0 &&
                     std::rename(draft.c_str(), path.c_str()) == 0 &&
                     ::fsync(place.get()) == 0;
-  return done ? absl::OkStatus() : ErrorOf(errno, what);
+  return done ? absl::OkStatus() : StatusFromErrno(errno, what);
 }
 
 }  // namespace wringer::posix

@@ -47,36 +47,36 @@ void SetTcpOptions(int fd) {
 // ---- a stream ----
 
 Socket::Socket(Loop* loop, int fd, SocketHandler* user, Tls tls)
-    : loop_(loop), user_(user), tls_(std::move(tls)), fd_(fd) {
+    : loop_(loop), handler_(user), tls_(std::move(tls)), fd_(fd) {
   SetTcpOptions(fd_);
   UpdateEpollEvents();
 }
 
 Socket::Socket(Loop* loop, const Address& to, SocketHandler* user, Tls tls)
     : loop_(loop),
-      user_(user),
+      handler_(user),
       tls_(std::move(tls)),
       fd_(::socket(to.storage.ss_family,
                    SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)),
       connecting_(true) {
-  failure_ = errno;
+  connect_errno_ = errno;
   if (fd_ >= 0) {
     SetTcpOptions(fd_);
     SetOption(fd_, IPPROTO_TCP, TCP_USER_TIMEOUT, kUserTimeoutMs);
     const bool done = ::connect(fd_, AsSockaddr(to), to.size) == 0;
     if (done || errno == EINPROGRESS) {
-      failure_ = 0;
+      connect_errno_ = 0;
       UpdateEpollEvents();
       return;
     }
-    failure_ = errno;
+    connect_errno_ = errno;
   }
-  flushing_ = true;
+  flush_scheduled_ = true;
   loop_->AtTurnEnd(this);
 }
 
 Socket::~Socket() {
-  if (flushing_) loop_->Forget(this);
+  if (flush_scheduled_) loop_->CancelAtTurnEnd(this);
   if (fd_ < 0) return;
   loop_->Unwatch(fd_);
   ::close(fd_);
@@ -84,8 +84,8 @@ Socket::~Socket() {
 
 void Socket::UpdateEpollEvents() {
   std::uint32_t events = 0;
-  if (reading_ && !connecting_ && !closing_) events |= EPOLLIN;
-  if (writing_ || connecting_) events |= EPOLLOUT;
+  if (reading_ && !connecting_ && !close_when_sent_) events |= EPOLLIN;
+  if (send_blocked_ || connecting_) events |= EPOLLOUT;
   loop_->Watch(fd_, events, this);
 }
 
@@ -100,31 +100,32 @@ void Socket::OnReady(std::uint32_t epoll_events) {
     int error = 0;
     socklen_t size = sizeof error;
     ::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &error, &size);
-    if (error != 0) return Finish(ErrorOf(error, "connect"));
+    if (error != 0) return Finish(StatusFromErrno(error, "connect"));
     connecting_ = false;
     UpdateEpollEvents();
-    return user_->OnConnected();
+    return handler_->OnConnected();
   }
   if ((epoll_events & EPOLLOUT) != 0) Send();
   if (fd_ < 0) return;
-  if (reading_ && !closing_) return Read();
+  if (reading_ && !close_when_sent_) return Read();
   // Reading is off, so only this event tells that the other side has closed.
   if ((epoll_events & (EPOLLERR | EPOLLHUP)) != 0) Finish(absl::OkStatus());
 }
 
 void Socket::Read() {
   std::string& buffer = loop_->scratch();
-  for (std::size_t i = 0; i < kReadsPerTurn && reading_ && !closing_; ++i) {
+  for (std::size_t i = 0; i < kReadsPerTurn && reading_ && !close_when_sent_;
+       ++i) {
     const ssize_t got = ::recv(fd_, buffer.data(), buffer.size(), 0);
-    if (got == 0 && user_->OnEnd()) return;
+    if (got == 0 && handler_->OnPeerShutdown()) return;
     if (got == 0) return Finish(absl::OkStatus());
     if (got < 0) {
       if (errno == EAGAIN || errno == EINTR) return;
-      return Finish(ErrorOf(errno, "receive"));
+      return Finish(StatusFromErrno(errno, "receive"));
     }
     const Slice arrived(buffer.data(), std::size_t(got));
     if (tls_ == nullptr) {
-      user_->OnBytes(arrived);
+      handler_->OnBytes(arrived);
     } else if (!Decrypt(arrived)) {
       return;
     }
@@ -134,9 +135,9 @@ void Socket::Read() {
 
 bool Socket::Decrypt(Slice arrived) {
   const absl::Status taken = tls_->DecryptInput(arrived, [this](Slice plain) {
-    if (!closing_) user_->OnBytes(plain);
+    if (!close_when_sent_) handler_->OnBytes(plain);
   });
-  if (taken.ok() && (!tls_->ended() || user_->OnEnd())) {
+  if (taken.ok() && (!tls_->peer_closed() || handler_->OnPeerShutdown())) {
     Flush();  // send handshake data, and output that waited for it
     return true;
   }
@@ -151,88 +152,92 @@ bool Socket::Decrypt(Slice arrived) {
 std::size_t Socket::backlog() const {
   int queued = 0;
   if (fd_ < 0 || ::ioctl(fd_, TIOCOUTQ, &queued) != 0) queued = 0;
-  return unsent() + static_cast<std::size_t>(queued);
+  return unsent_bytes() + static_cast<std::size_t>(queued);
 }
 
 void Socket::Flush() {
-  if (flushing_ || writing_ || connecting_ || fd_ < 0) return;
-  flushing_ = true;
+  if (flush_scheduled_ || send_blocked_ || connecting_ || fd_ < 0) return;
+  flush_scheduled_ = true;
   loop_->AtTurnEnd(this);
 }
 
 void Socket::OnTurnEnd() {
-  flushing_ = false;
-  if (failure_ != 0) return Finish(ErrorOf(failure_, "connect"));
+  flush_scheduled_ = false;
+  if (connect_errno_ != 0)
+    return Finish(StatusFromErrno(connect_errno_, "connect"));
   if (fd_ >= 0) Send();
 }
 
-Slice Socket::Next() {
-  if (tls_ == nullptr) return Slice(output_).substr(sent_);
+Slice Socket::NextBytesToSend() {
+  if (tls_ == nullptr) return Slice(output_).substr(output_offset_);
   if (tls_->output().empty()) {
-    sent_ += tls_->Encrypt(Slice(output_).substr(sent_));
+    output_offset_ += tls_->Encrypt(Slice(output_).substr(output_offset_));
   }
-  const bool last = closing_ && sent_ == output_.size();
-  if (tls_->output().empty() && last) tls_->End();
+  const bool last = close_when_sent_ && output_offset_ == output_.size();
+  if (tls_->output().empty() && last) tls_->SendCloseNotify();
   return tls_->output();
 }
 
 void Socket::Send() {
-  for (Slice next = Next(); !next.empty(); next = Next()) {
+  for (Slice next = NextBytesToSend(); !next.empty();
+       next = NextBytesToSend()) {
     const ssize_t put = ::send(fd_, next.data(), next.size(), MSG_NOSIGNAL);
     if (put >= 0) {
-      tls_ == nullptr ? void(sent_ += std::size_t(put))
-                      : tls_->Sent(std::size_t(put));
+      tls_ == nullptr ? void(output_offset_ += std::size_t(put))
+                      : tls_->ConsumeOutput(std::size_t(put));
       continue;
     }
     if (errno == EINTR) continue;
-    if (errno != EAGAIN) return Finish(ErrorOf(errno, "send"));
-    if (dropping_) return Finish(absl::OkStatus());  // drop unsent TLS bytes
+    if (errno != EAGAIN) return Finish(StatusFromErrno(errno, "send"));
+    if (close_requested_)
+      return Finish(absl::OkStatus());  // drop unsent TLS bytes
     DiscardSentBytes();
-    if (!writing_) {
-      writing_ = true;
+    if (!send_blocked_) {
+      send_blocked_ = true;
       UpdateEpollEvents();
     }
     return;
   }
   // Output can remain here only during the TLS handshake. Decrypt flushes it
   // when the handshake is done.
-  if (sent_ < output_.size() && !closing_) return;
-  sent_before_ += std::exchange(sent_, 0);
+  if (output_offset_ < output_.size() && !close_when_sent_) return;
+  sent_and_discarded_ += std::exchange(output_offset_, 0);
   output_.clear();
   if (output_.capacity() > kMaxRetainedBytes) std::string().swap(output_);
-  if (writing_) {
-    writing_ = false;
+  if (send_blocked_) {
+    send_blocked_ = false;
     UpdateEpollEvents();
   }
-  if (closing_) return Finish(absl::OkStatus());
-  user_->OnSent();
+  if (close_when_sent_) return Finish(absl::OkStatus());
+  handler_->OnSent();
 }
 
 // Drops the sent prefix of output_. Otherwise output_ would grow forever on a
 // stream that is never fully drained.
 void Socket::DiscardSentBytes() {
-  if (sent_ < kMaxRetainedBytes || sent_ < output_.size() / 2) return;
-  output_.erase(0, sent_);
-  sent_before_ += std::exchange(sent_, 0);
+  if (output_offset_ < kMaxRetainedBytes || output_offset_ < output_.size() / 2)
+    return;
+  output_.erase(0, output_offset_);
+  sent_and_discarded_ += std::exchange(output_offset_, 0);
 }
 
 void Socket::CloseWhenSent() {
-  if (closing_ || fd_ < 0) return;
-  closing_ = true;
+  if (close_when_sent_ || fd_ < 0) return;
+  close_when_sent_ = true;
   UpdateEpollEvents();
   Flush();
 }
 
 void Socket::Close() {
-  if (fd_ < 0 || dropping_) return;
+  if (fd_ < 0 || close_requested_) return;
   output_.clear();
-  sent_ = 0;
-  closing_ = dropping_ = true;
+  output_offset_ = 0;
+  close_when_sent_ = close_requested_ = true;
   // Do not wait until the other side has read what was sent before.
-  writing_ = false;
+  send_blocked_ = false;
   UpdateEpollEvents();
-  if (flushing_) return;
-  flushing_ = true;
+  if (flush_scheduled_) return;
+  flush_scheduled_ = true;
   loop_->AtTurnEnd(this);
 }
 
@@ -242,12 +247,12 @@ void Socket::Finish(const absl::Status& why) {
     ::close(fd_);
   }
   fd_ = -1;
-  user_->OnClosed(why);
+  handler_->OnClosed(why);
 }
 
 // ---- listening ----
 
-void Refuse(int fd, Slice words) {
+void RejectConnection(int fd, Slice words) {
   // The send buffer of a new connection has room for a line. Ignore errors,
   // because the connection is closed anyway.
   [[maybe_unused]] const ssize_t put =
@@ -261,7 +266,7 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Create(
   const std::string what = absl::StrCat("listen on ", AddressText(address));
   Fd fd(::socket(address.storage.ss_family,
                  SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!fd.ok()) return ErrorOf(errno, what);
+  if (!fd.ok()) return StatusFromErrno(errno, what);
   SetOption(fd.get(), SOL_SOCKET, SO_REUSEADDR, 1);
   Address bound = address;
   bound.size = sizeof bound.storage;
@@ -269,7 +274,7 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::Create(
       ::listen(fd.get(), kBacklog) != 0 ||
       ::getsockname(fd.get(), AsSockaddr(&bound), &bound.size) != 0) {
     const int error = errno;
-    const absl::Status status = ErrorOf(error, what);
+    const absl::Status status = StatusFromErrno(error, what);
     if (error != EADDRINUSE) return status;
     return absl::Status(status.code(),
                         absl::StrCat(status.message(),
@@ -303,10 +308,10 @@ absl::StatusOr<std::unique_ptr<Listener>> Listener::CreateLocal(
                     ::bind(fd.get(), AsSockaddr(address), address.size) == 0 &&
                     ::listen(fd.get(), kBacklog) == 0;
   const int error = errno;
-  if (!done) return ErrorOf(error, absl::StrCat("listen on ", path));
+  if (!done) return StatusFromErrno(error, absl::StrCat("listen on ", path));
   std::unique_ptr<Listener> listener(
       new Listener(loop, fd.Release(), address, std::move(on_accept)));
-  listener->file_ = path;
+  listener->socket_path_ = path;
   return listener;
 }
 
@@ -325,7 +330,7 @@ Listener::~Listener() {
   loop_->Unwatch(fd_);
   ::close(fd_);
   if (spare_fd_ >= 0) ::close(spare_fd_);
-  if (!file_.empty()) ::unlink(file_.c_str());
+  if (!socket_path_.empty()) ::unlink(socket_path_.c_str());
 }
 
 void Listener::OnReady(std::uint32_t) {

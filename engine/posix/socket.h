@@ -30,7 +30,7 @@ class SocketHandler {
   // Called when the other side has stopped sending; it may still read. Return
   // true to keep the socket open for sending. The user must then turn reading
   // off, and close the socket later.
-  virtual bool OnEnd() { return false; }
+  virtual bool OnPeerShutdown() { return false; }
   // Called once, as the last call. `why` is OK if the other side closed the
   // connection normally, if Close() was called, or if the connection ended
   // while reading was off.
@@ -41,8 +41,9 @@ class SocketHandler {
 // loop) is sent in one call at the end of the turn. Data that the operating
 // system does not accept yet stays in the socket.
 class Socket final : private Watcher, private TurnEndHandler {
+  // null: no encryption.
  public:
-  using Tls = std::unique_ptr<TlsStream>;  // null: no encryption
+  using Tls = std::unique_ptr<TlsStream>;
   // Takes ownership of the connected descriptor `fd`. `loop` and `user` must
   // outlive the socket.
   Socket(Loop* loop, int fd, SocketHandler* user, Tls tls = nullptr);
@@ -56,8 +57,8 @@ class Socket final : private Watcher, private TurnEndHandler {
   std::string* output() { return &output_; }
   void Flush();
   // Number of bytes that the operating system has not accepted yet.
-  std::size_t unsent() const {
-    return output_.size() - sent_ + (tls_ ? tls_->output().size() : 0);
+  std::size_t unsent_bytes() const {
+    return output_.size() - output_offset_ + (tls_ ? tls_->output().size() : 0);
   }
   // The same plus those that it has accepted, but the peer has not
   // acknowledged. Makes a system call.
@@ -68,7 +69,9 @@ class Socket final : private Watcher, private TurnEndHandler {
   }
   // Number of bytes that the operating system has accepted so far. With TLS:
   // the bytes of output() that were encrypted.
-  std::uint64_t sent() const { return sent_before_ + sent_; }
+  std::uint64_t total_sent_bytes() const {
+    return sent_and_discarded_ + output_offset_;
+  }
   // Turns receiving on or off. While it is off, the other side has to wait.
   void SetReading(bool reading);
   // Sends the remaining data, then closes.
@@ -85,29 +88,31 @@ class Socket final : private Watcher, private TurnEndHandler {
   bool Decrypt(Slice arrived);
   void Send();
   // The next bytes to pass to send(); empty if nothing can be sent.
-  Slice Next();
+  Slice NextBytesToSend();
   void DiscardSentBytes();
   void Finish(const absl::Status& why);
   void UpdateEpollEvents();
 
   Loop* const loop_;
-  SocketHandler* const user_;
+  SocketHandler* const handler_;
   const Tls tls_;
   int fd_;
   bool connecting_ = false;
   bool reading_ = true;
-  bool writing_ = false;   // the send buffer of the operating system is full
-  bool flushing_ = false;  // OnTurnEnd will be called
-  bool closing_ = false;
-  bool dropping_ = false;  // Close was called
-  int failure_ = 0;  // errno of a failed connect, to be reported in OnTurnEnd
+  // The send buffer of the operating system is full.
+  bool send_blocked_ = false;
+  bool flush_scheduled_ = false;  // OnTurnEnd will be called
+  bool close_when_sent_ = false;
+  bool close_requested_ = false;  // Close was called
+  // Errno of a failed connect, to be reported in OnTurnEnd.
+  int connect_errno_ = 0;
   std::string output_;
-  std::size_t sent_ = 0;           // number of bytes of output_ already sent
-  std::uint64_t sent_before_ = 0;  // bytes sent and removed from output_
+  std::size_t output_offset_ = 0;  // number of bytes of output_ already sent
+  std::uint64_t sent_and_discarded_ = 0;  // bytes sent and removed from output_
 };
 
 // Sends `words` on an accepted connection and closes it.
-void Refuse(int fd, Slice words);
+void RejectConnection(int fd, Slice words);
 
 // Accepts connections. If the process has no file descriptors left, new
 // connections are closed immediately, so that clients do not wait forever.
@@ -140,7 +145,7 @@ class Listener final : private Watcher {
   // one, so that we can accept a connection and close it.
   int spare_fd_;
   const Address address_;
-  std::string file_;  // path of the socket file; empty if there is none
+  std::string socket_path_;  // path of the socket file; empty if there is none
   absl::AnyInvocable<void(int fd, const Address& from)> on_accept_;
 };
 

@@ -34,16 +34,16 @@ int MemoryFileWith(Slice text) {
 }
 
 // Redirects the child's stdin and stdout. False if a file cannot be opened.
-bool Redirect(const Subprocess& program) {
+bool RedirectStdio(const Subprocess& program) {
   int in = STDIN_FILENO;
-  if (!program.input.empty()) {
-    in = MemoryFileWith(program.input);
-  } else if (!program.in_file.empty()) {
-    in = ::open(program.in_file.c_str(), O_RDONLY | O_CLOEXEC);
+  if (!program.stdin_text.empty()) {
+    in = MemoryFileWith(program.stdin_text);
+  } else if (!program.stdin_file.empty()) {
+    in = ::open(program.stdin_file.c_str(), O_RDONLY | O_CLOEXEC);
   }
-  const int out = program.out_file.empty()
+  const int out = program.stdout_file.empty()
                       ? STDOUT_FILENO
-                      : ::open(program.out_file.c_str(),
+                      : ::open(program.stdout_file.c_str(),
                                O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   const bool opened = in >= 0 && out >= 0;
   if (opened && in != STDIN_FILENO) ::dup2(in, STDIN_FILENO);
@@ -56,33 +56,35 @@ bool Redirect(const Subprocess& program) {
 ProcessResult RunProgram(const Subprocess& program) {
   ProcessResult ended;
   int ends[2] = {-1, -1};
-  if (program.capture && ::pipe2(ends, O_CLOEXEC) != 0) return ended;
+  if (program.capture_stdout && ::pipe2(ends, O_CLOEXEC) != 0) return ended;
   std::fflush(nullptr);
   const pid_t pid = ::fork();
   if (pid == 0) {
-    if (!Redirect(program)) ::_exit(126);
+    if (!RedirectStdio(program)) ::_exit(126);
     ExecProgram(program, ends[1]);
   }
-  if (program.capture) {
+  if (program.capture_stdout) {
     ::close(ends[1]);
-    ended.out = ReadToEnd(ends[0]);
+    ended.stdout_text = ReadToEnd(ends[0]);
     ::close(ends[0]);
   }
   if (pid < 0) return ended;
   int status = 0;
   while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
   }
-  ended.code = WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
+  ended.exit_code =
+      WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   return ended;
 }
 
 void ExecProgram(const Subprocess& program, int out) {
-  if (!program.folder.empty() && ::chdir(program.folder.c_str()) != 0) {
+  if (!program.working_dir.empty() &&
+      ::chdir(program.working_dir.c_str()) != 0) {
     ::_exit(127);
   }
   if (out >= 0) ::dup2(out, STDOUT_FILENO);
   std::vector<char*> argv;
-  for (const std::string& word : program.words) {
+  for (const std::string& word : program.argv) {
     argv.push_back(const_cast<char*>(word.c_str()));
   }
   argv.push_back(nullptr);

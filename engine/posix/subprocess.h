@@ -8,21 +8,21 @@
 namespace wringer::posix {
 
 struct Subprocess {
-  std::vector<std::string> words;  // the program is searched on PATH
-  std::string folder{};            // working directory; empty: the current one
-  bool capture = true;  // return stdout in the result; else inherit it
-  // The program's stdin: the text `input`, or the file `in_file`. If both are
-  // empty, stdin is inherited.
-  std::string input{};
-  std::string in_file{};
-  std::string out_file{};  // gets stdout, if that is not captured
+  std::vector<std::string> argv;  // the program is searched on PATH
+  std::string working_dir{};      // working directory; empty: the current one
+  bool capture_stdout = true;  // return stdout in the result; else inherit it
+  // The program's stdin: the text `stdin_text`, or the file `stdin_file`. If
+  // both are empty, stdin is inherited.
+  std::string stdin_text{};
+  std::string stdin_file{};
+  std::string stdout_file{};  // gets stdout, if that is not captured
 };
 
 struct ProcessResult {
   // The exit code, or 128 + signal. -1, 126 or 127 if it could not be started.
-  int code = -1;
-  std::string out;  // stdout, if captured
-  bool ok() const { return code == 0; }
+  int exit_code = -1;
+  std::string stdout_text;  // stdout, if captured
+  bool ok() const { return exit_code == 0; }
 };
 
 ProcessResult RunProgram(const Subprocess& program);

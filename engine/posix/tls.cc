@@ -84,7 +84,7 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, Role role)
     // With TLS 1.2, two connections may have the same channel binding.
     ::SSL_set_min_proto_version(ssl_, TLS1_3_VERSION);
   }
-  if (role != Role::kConnects) {
+  if (role != Role::kConnectingPeer) {
     ::SSL_set_accept_state(ssl_);
     return;
   }
@@ -95,7 +95,9 @@ TlsStream::TlsStream(std::shared_ptr<const TlsContext> context, Role role)
 
 TlsStream::~TlsStream() { ::SSL_free(ssl_); }
 
-bool TlsStream::open() const { return ::SSL_is_init_finished(ssl_) == 1; }
+bool TlsStream::handshake_done() const {
+  return ::SSL_is_init_finished(ssl_) == 1;
+}
 
 std::string TlsStream::ChannelBinding() const {
   constexpr Slice kLabel = "EXPORTER-Channel-Binding";
@@ -116,17 +118,17 @@ void TlsStream::DrainOutput() {
   }
 }
 
-void TlsStream::Sent(std::size_t bytes) {
-  sent_ += bytes;
-  if (sent_ < output_.size()) return;
+void TlsStream::ConsumeOutput(std::size_t bytes) {
+  output_offset_ += bytes;
+  if (output_offset_ < output_.size()) return;
   output_.clear();
-  sent_ = 0;
+  output_offset_ = 0;
 }
 
 // Converts the result of an OpenSSL call. Needing more bytes is not an error.
-absl::Status TlsStream::Step(int result) {
+absl::Status TlsStream::CheckSslResult(int result) {
   const int error = ::SSL_get_error(ssl_, result);
-  if (error == SSL_ERROR_ZERO_RETURN) ended_ = true;
+  if (error == SSL_ERROR_ZERO_RETURN) peer_closed_ = true;
   if (error == SSL_ERROR_NONE || error == SSL_ERROR_WANT_READ ||
       error == SSL_ERROR_WANT_WRITE || error == SSL_ERROR_ZERO_RETURN) {
     return absl::OkStatus();
@@ -153,7 +155,7 @@ absl::Status TlsStream::DecryptInput(Slice arrived,
     if (n > 0) {
       give(Slice(plain.data(), std::size_t(n)));
     } else {
-      status = Step(n);
+      status = CheckSslResult(n);
     }
   }
   DrainOutput();
@@ -161,16 +163,16 @@ absl::Status TlsStream::DecryptInput(Slice arrived,
 }
 
 std::size_t TlsStream::Encrypt(Slice plain) {
-  if (!open() || plain.empty() || closed_) return 0;
+  if (!handshake_done() || plain.empty() || close_notify_sent_) return 0;
   const int n = ::SSL_write(ssl_, plain.data(),
                             int(std::min<std::size_t>(plain.size(), 1 << 20)));
   DrainOutput();
   return n > 0 ? std::size_t(n) : 0;
 }
 
-void TlsStream::End() {
-  if (closed_ || !open()) return;
-  closed_ = true;
+void TlsStream::SendCloseNotify() {
+  if (close_notify_sent_ || !handshake_done()) return;
+  close_notify_sent_ = true;
   ::SSL_shutdown(ssl_);
   DrainOutput();
 }

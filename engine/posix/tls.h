@@ -50,8 +50,8 @@ class TlsStream {
   enum class Role : std::uint8_t {
     kServer,  // serves clients, which need no certificate
     // Between nodes: each side must show a certificate signed by the authority.
-    kAccepts,
-    kConnects,
+    kAcceptingPeer,
+    kConnectingPeer,
   };
   TlsStream(std::shared_ptr<const TlsContext> context, Role role);
   ~TlsStream();
@@ -62,32 +62,32 @@ class TlsStream {
   // not destroy the stream. After an error, send output() and close.
   absl::Status DecryptInput(Slice arrived, absl::FunctionRef<void(Slice)> give);
   // True once the handshake is done. Nothing can be encrypted before that.
-  bool open() const;
+  bool handshake_done() const;
   // Bytes that are equal at both ends of this connection, and different for
-  // every other connection (RFC 9266). REQUIRES: open().
+  // every other connection (RFC 9266). REQUIRES: handshake_done().
   std::string ChannelBinding() const;
   // True once the other side has sent TLS close_notify.
-  bool ended() const { return ended_; }
+  bool peer_closed() const { return peer_closed_; }
   // Encrypts a prefix of `plain`, and returns the length of that prefix.
   std::size_t Encrypt(Slice plain);
   // Queues TLS close_notify once. Does nothing before the handshake is done.
-  void End();
+  void SendCloseNotify();
 
-  // The encrypted bytes to send next. Call Sent() with the number of bytes that
-  // were sent.
-  Slice output() const { return Slice(output_).substr(sent_); }
-  void Sent(std::size_t bytes);
+  // The encrypted bytes to send next. Call ConsumeOutput() with the number of
+  // bytes that were sent.
+  Slice output() const { return Slice(output_).substr(output_offset_); }
+  void ConsumeOutput(std::size_t bytes);
 
  private:
   void DrainOutput();
-  absl::Status Step(int result);
+  absl::Status CheckSslResult(int result);
 
   const std::shared_ptr<const TlsContext> context_;
   ssl_st* const ssl_;
-  bool ended_ = false;
-  bool closed_ = false;
+  bool peer_closed_ = false;
+  bool close_notify_sent_ = false;
   std::string output_;
-  std::size_t sent_ = 0;
+  std::size_t output_offset_ = 0;
 };
 
 }  // namespace wringer::posix

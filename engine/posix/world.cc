@@ -13,7 +13,7 @@ absl::StatusOr<std::unique_ptr<World>> World::Create(
   std::unique_ptr<World> world(new World);
   const NetworkOptions& network = options.network;
   world->random_seed_ =
-      RandomKey(network.cluster, Purpose("posix.node"), network.self.value());
+      RandomKey(network.cluster, PurposeId("posix.node"), network.self.value());
   WR_ASSIGN_OR_RETURN(world->loop_, Loop::Create());
   WR_ASSIGN_OR_RETURN(
       world->pool_, DiskPool::Create(world->loop_.get(), options.disk_threads));

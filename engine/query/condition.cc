@@ -28,24 +28,24 @@ bool Equals(Slice seen, const Literal& literal) {
                         : seen == literal.text;
 }
 
-bool HoldsFor(Slice seen, const Condition& condition) {
+bool MatchesValue(Slice seen, const Condition& condition) {
   const auto compared = [&] {
     return CompareWith(seen, condition.literals.front());
   };
   switch (condition.kind) {
     case Kind::kEqual:
       return Equals(seen, condition.literals.front());
-    case Kind::kDiffers:
+    case Kind::kNotEqual:
       return !Equals(seen, condition.literals.front());
     case Kind::kLess:
       return compared() < 0;
-    case Kind::kAtMost:
+    case Kind::kLessOrEqual:
       return compared() <= 0;
-    case Kind::kMore:
+    case Kind::kGreater:
       return compared() > 0;
-    case Kind::kAtLeast:
+    case Kind::kGreaterOrEqual:
       return compared() >= 0;
-    case Kind::kStarts:
+    case Kind::kStartsWith:
       return absl::StartsWith(seen, condition.literals.front().text);
     case Kind::kIn:
       return std::any_of(
@@ -53,8 +53,8 @@ bool HoldsFor(Slice seen, const Condition& condition) {
           [seen](const Literal& one) { return Equals(seen, one); });
     case Kind::kExists:
       return true;
-    case Kind::kAll:
-    case Kind::kAny:
+    case Kind::kAnd:
+    case Kind::kOr:
     case Kind::kNot:
       break;
   }
@@ -85,21 +85,21 @@ int Compare(Slice a, Slice b) {
   return a.compare(b);
 }
 
-bool Holds(const Condition& condition, const Item& item) {
+bool Matches(const Condition& condition, const Item& item) {
   const auto holds = [&item](const Condition& part) {
-    return Holds(part, item);
+    return Matches(part, item);
   };
   const std::vector<Condition>& parts = condition.parts;
   switch (condition.kind) {
-    case Kind::kAll:
+    case Kind::kAnd:
       return std::all_of(parts.begin(), parts.end(), holds);
-    case Kind::kAny:
+    case Kind::kOr:
       return std::any_of(parts.begin(), parts.end(), holds);
     case Kind::kNot:
       return !holds(parts.front());
     default: {
       const std::optional<Slice> seen = OperandValue(condition.left, item);
-      return seen && HoldsFor(*seen, condition);
+      return seen && MatchesValue(*seen, condition);
     }
   }
 }

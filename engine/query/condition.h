@@ -28,7 +28,7 @@ std::optional<Slice> OperandValue(const Operand& operand, const Item& item);
 // value; then texts, ordered by their bytes.
 int Compare(Slice a, Slice b);
 
-bool Holds(const Condition& condition, const Item& item);
+bool Matches(const Condition& condition, const Item& item);
 
 }  // namespace wringer::query
 

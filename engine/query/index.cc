@@ -15,24 +15,24 @@ using shard::KeyRange;
 using Kind = Condition::Kind;
 
 // A "place" is the key of a record in an index. index.h shows its encoding.
-constexpr char kNumber = '\1';
-constexpr char kText = '\2';
-constexpr char kAfterTexts = '\3';
+constexpr char kNumberPrefix = '\1';
+constexpr char kTextPrefix = '\2';
+constexpr char kAfterTextPrefix = '\3';
 constexpr std::size_t kNumberBytes = 16;
 constexpr std::size_t kMaxTextBytes = 64;
-// A text ends with the bytes 0x00 and kEnd. So it sorts before every longer
-// text that begins with it.
-constexpr char kEnd = '\1';
-constexpr char kAfterEnd = '\2';
+// A text ends with the bytes 0x00 and kTextTerminator. So it sorts before every
+// longer text that begins with it.
+constexpr char kTextTerminator = '\1';
+constexpr char kAfterTextTerminator = '\2';
 
 std::string IndexKeyOfNumber(const Number& number) {
   constexpr std::int64_t kBillion = 1'000'000'000;
   // Negative numbers must come first, so the sign bit is inverted.
   const auto scaled = static_cast<unsigned __int128>(
-      __int128{number.whole()} * kBillion + number.billionths());
+      __int128{number.integer_part()} * kBillion + number.billionths());
   const unsigned __int128 ordered = scaled ^ static_cast<unsigned __int128>(1)
                                                  << 127;
-  std::string place(1, kNumber);
+  std::string place(1, kNumberPrefix);
   for (int shift = 120; shift >= 0; shift -= 8) {
     place.push_back(static_cast<char>(ordered >> shift));
   }
@@ -40,8 +40,8 @@ std::string IndexKeyOfNumber(const Number& number) {
 }
 
 // The place of `text`, without the end marker.
-std::string TextBytes(Slice text) {
-  std::string place(1, kText);
+std::string UnterminatedTextKey(Slice text) {
+  std::string place(1, kTextPrefix);
   for (const char byte : text.substr(0, kMaxTextBytes)) {
     place.push_back(byte);
     if (byte == '\0') place.push_back('\xff');
@@ -55,8 +55,8 @@ std::string WithTerminator(std::string text, char end) {
   return text;
 }
 
-KeyRange AllNumbers() {
-  return {std::string(1, kNumber), std::string(1, kText)};
+KeyRange RangeOfAllNumbers() {
+  return {std::string(1, kNumberPrefix), std::string(1, kTextPrefix)};
 }
 
 // Returns the range of all places whose value is exactly this number or text.
@@ -70,16 +70,17 @@ KeyRange RangeOfValue(Slice text, const std::optional<Number>& number) {
     }
     return {std::move(begin), std::move(end)};
   }
-  const std::string bytes = TextBytes(text);
-  return {WithTerminator(bytes, kEnd), WithTerminator(bytes, kAfterEnd)};
+  const std::string bytes = UnterminatedTextKey(text);
+  return {WithTerminator(bytes, kTextTerminator),
+          WithTerminator(bytes, kAfterTextTerminator)};
 }
 
 // Adds the places for a comparison (<, <=, >, >=). Two numbers are compared by
 // value, everything else by its bytes.
-void AddOrdered(Kind kind, const Literal& literal,
-                std::vector<KeyRange>* key_ranges) {
-  const bool below = kind == Kind::kLess || kind == Kind::kAtMost;
-  KeyRange numbers = AllNumbers();
+void AddInequalityRanges(Kind kind, const Literal& literal,
+                         std::vector<KeyRange>* key_ranges) {
+  const bool below = kind == Kind::kLess || kind == Kind::kLessOrEqual;
+  KeyRange numbers = RangeOfAllNumbers();
   if (literal.number) {
     const KeyRange same = RangeOfValue({}, literal.number);
     (below ? numbers.end : numbers.begin) = below ? same.end : same.begin;
@@ -87,23 +88,26 @@ void AddOrdered(Kind kind, const Literal& literal,
   key_ranges->push_back(std::move(numbers));
   // Numbers with more than nine decimals are stored among the texts, and are
   // not sorted by value there. ':' is the byte after '9'.
-  const KeyRange same = literal.number
-                            ? KeyRange{TextBytes("-"), TextBytes(":")}
-                            : RangeOfValue(literal.text, std::nullopt);
+  const KeyRange same =
+      literal.number
+          ? KeyRange{UnterminatedTextKey("-"), UnterminatedTextKey(":")}
+          : RangeOfValue(literal.text, std::nullopt);
   key_ranges->push_back(
-      below ? KeyRange{std::string(1, kText), same.end}
-            : KeyRange{same.begin, std::string(1, kAfterTexts)});
+      below ? KeyRange{std::string(1, kTextPrefix), same.end}
+            : KeyRange{same.begin, std::string(1, kAfterTextPrefix)});
 }
 
 // Adds the places of the values that equal `literal`.
-void AddEqual(const Literal& literal, std::vector<KeyRange>* key_ranges) {
+void AddEqualityRanges(const Literal& literal,
+                       std::vector<KeyRange>* key_ranges) {
   key_ranges->push_back(RangeOfValue(literal.text, AsNumber(literal.text)));
   if (!literal.number) return;
   // The same number with more than nine decimals is stored among the texts.
   const auto add_longer = [key_ranges](const std::string& text) {
-    key_ranges->push_back({TextBytes(text + "0"), TextBytes(text + "1")});
+    key_ranges->push_back(
+        {UnterminatedTextKey(text + "0"), UnterminatedTextKey(text + "1")});
   };
-  const std::string text = ToFullText(*literal.number);
+  const std::string text = ToFixedPointText(*literal.number);
   add_longer(text);
   if (literal.number == Number()) add_longer("-" + text);
 }
@@ -116,13 +120,13 @@ std::optional<std::vector<KeyRange>> IndexRangesFor(const Condition& one) {
     case Kind::kEqual:
     case Kind::kIn:
       for (const Literal& literal : one.literals)
-        AddEqual(literal, &key_ranges);
+        AddEqualityRanges(literal, &key_ranges);
       break;
     case Kind::kLess:
-    case Kind::kAtMost:
-    case Kind::kMore:
-    case Kind::kAtLeast:
-      AddOrdered(one.kind, one.literals.front(), &key_ranges);
+    case Kind::kLessOrEqual:
+    case Kind::kGreater:
+    case Kind::kGreaterOrEqual:
+      AddInequalityRanges(one.kind, one.literals.front(), &key_ranges);
       break;
     default:
       return std::nullopt;
@@ -152,7 +156,7 @@ std::vector<KeyRange> IntersectRanges(const std::vector<KeyRange>& some,
 
 // Splits `where` at "and" into conditions that must all hold.
 std::vector<const Condition*> SplitConjuncts(const Condition& where) {
-  if (where.kind != Kind::kAll) return {&where};
+  if (where.kind != Kind::kAnd) return {&where};
   std::vector<const Condition*> all;
   for (const Condition& part : where.parts) {
     for (const Condition* one : SplitConjuncts(part)) all.push_back(one);
@@ -160,7 +164,7 @@ std::vector<const Condition*> SplitConjuncts(const Condition& where) {
   return all;
 }
 
-bool Covers(const IndexSpec& spec, const Page& page) {
+bool IndexCoversPage(const IndexSpec& spec, const Page& page) {
   const KeyRange all = shard::RangeOfPrefix(spec.prefix);
   const auto inside = [&](const KeyRange& keys) {
     const bool ends =
@@ -189,14 +193,14 @@ IndexSpec DecodeSpec(Reader& in) {
 
 void Encode(const Index& index, Writer& out) {
   Encode(index.spec, out);
-  out.Id(index.complete);
-  out.Bytes(index.built_to);
+  out.Id(index.completed_at);
+  out.Bytes(index.build_cursor);
 }
 
 Index DecodeIndex(Reader& in) {
   Index index{.spec = DecodeSpec(in)};
-  index.complete = in.As<LogIndex>();
-  index.built_to = in.String();
+  index.completed_at = in.ReadId<LogIndex>();
+  index.build_cursor = in.String();
   return index;
 }
 
@@ -204,7 +208,7 @@ Index DecodeIndex(Reader& in) {
 
 std::string IndexKeyOfValue(Slice value) {
   if (const auto number = AsNumber(value)) return IndexKeyOfNumber(*number);
-  return WithTerminator(TextBytes(value), kEnd);
+  return WithTerminator(UnterminatedTextKey(value), kTextTerminator);
 }
 
 std::optional<std::string> IndexKeyOfRecord(const IndexSpec& spec,
@@ -220,7 +224,7 @@ std::optional<std::string> IndexKeyOfRecord(const IndexSpec& spec,
 
 Slice RecordKeyOf(Slice place) {
   if (place.empty()) return {};
-  if (place[0] == kNumber) {
+  if (place[0] == kNumberPrefix) {
     return place.size() > kNumberBytes ? place.substr(1 + kNumberBytes)
                                        : Slice();
   }
@@ -234,8 +238,9 @@ std::optional<IndexScan> ChooseIndex(const std::vector<Index>& indexes,
   std::optional<IndexScan> best;
   int best_rank = 0;
   for (const Index& index : indexes) {
-    const bool usable = index.complete != LogIndex{} && index.complete <= at &&
-                        Covers(index.spec, page);
+    const bool usable = index.completed_at != LogIndex{} &&
+                        index.completed_at <= at &&
+                        IndexCoversPage(index.spec, page);
     if (!usable) continue;
     std::optional<std::vector<KeyRange>> key_ranges;
     int rank = 0;  // higher: probably fewer candidates
@@ -298,7 +303,7 @@ std::string EncodeIndexResult(const IndexResult& answer) {
 absl::Status DecodeIndexResult(Slice bytes, IndexResult* answer) {
   Reader in(bytes);
   *answer = {};
-  answer->status = in.Enum(IndexResult::Status::kTooMany);
+  answer->status = in.Enum(IndexResult::Status::kTooManyIndexes);
   for (std::size_t n = in.Count(6); n > 0 && in.ok(); --n) {
     answer->indexes.push_back(DecodeIndex(in));
   }

@@ -59,10 +59,10 @@ struct IndexSpec {
 struct Index {
   IndexSpec spec;
   // The log entry that completed the index; 0 during the build.
-  LogIndex complete{};
+  LogIndex completed_at{};
   // During the build: records before this routing key (shard/placement.h) are
   // indexed. A record after it is indexed too if a write changes its index key.
-  std::string built_to{};
+  std::string build_cursor{};
   bool operator==(const Index&) const = default;
 };
 
@@ -77,9 +77,9 @@ struct IndexCommand {
 struct IndexResult {
   enum class Status : std::uint8_t {
     kDone = 0,
-    kOther = 1,    // kCreate: an index of this name has another spec
-    kUnknown = 2,  // there is no index with this name
-    kTooMany = 3,  // kCreate: the limit kMaxIndexes is reached
+    kSpecConflict = 1,    // kCreate: an index of this name has another spec
+    kNotFound = 2,        // there is no index with this name
+    kTooManyIndexes = 3,  // kCreate: the limit kMaxIndexes is reached
   };
   Status status = Status::kDone;
   std::vector<Index> indexes{};  // the group's indexes after the command
@@ -96,7 +96,7 @@ absl::StatusOr<IndexCommand> ParseIndexCommand(Slice text);
 std::string CreateCommandText(const IndexSpec& spec);
 
 // spec:    name bytes · prefix bytes · field bytes · placement u8
-// index:   spec · complete varint · built_to bytes
+// index:   spec · complete varint · build_cursor bytes
 // command: kind u8 · spec
 // result:  status u8 · count, indexes
 void EncodeIndex(const Index& index, std::string* out);

@@ -12,14 +12,14 @@
 namespace wringer::query {
 namespace {
 
-constexpr Slice kCreate = "create index by_city on user:* field city";
+constexpr Slice kCreateExample = "create index by_city on user:* field city";
 
 class IndexCommandParser {
  public:
   explicit IndexCommandParser(Slice text) : text_(text) {}
 
   absl::StatusOr<IndexCommand> Run() {
-    WR_RETURN_IF_ERROR(Split(text_, &tokens_));
+    WR_RETURN_IF_ERROR(Tokenize(text_, &tokens_));
     IndexCommand command;
     if (TakeIf("indexes")) {
       command.kind = IndexCommand::Kind::kList;
@@ -29,15 +29,15 @@ class IndexCommandParser {
       WR_RETURN_IF_ERROR(ReadName(&command.spec.name, "an index name"));
     } else {
       command.kind = IndexCommand::Kind::kCreate;
-      WR_RETURN_IF_ERROR(Expect("create", kCreate));
-      WR_RETURN_IF_ERROR(Expect("index", kCreate));
+      WR_RETURN_IF_ERROR(Expect("create", kCreateExample));
+      WR_RETURN_IF_ERROR(Expect("index", kCreateExample));
       WR_RETURN_IF_ERROR(ReadName(&command.spec.name, "an index name"));
-      WR_RETURN_IF_ERROR(Expect("on", kCreate));
+      WR_RETURN_IF_ERROR(Expect("on", kCreateExample));
       if (!CurrentToken().Is("*")) {
         WR_RETURN_IF_ERROR(ReadName(&command.spec.prefix, "a key prefix"));
       }
-      WR_RETURN_IF_ERROR(Expect("*", kCreate));
-      WR_RETURN_IF_ERROR(Expect("field", kCreate));
+      WR_RETURN_IF_ERROR(Expect("*", kCreateExample));
+      WR_RETURN_IF_ERROR(Expect("field", kCreateExample));
       WR_RETURN_IF_ERROR(ReadName(&command.spec.field, "a field name"));
     }
     if (CurrentToken().kind == Token::Kind::kEnd) return command;
@@ -66,7 +66,7 @@ class IndexCommandParser {
                        token.text.size() <= kMaxIndexNameBytes;
     if (!valid) {
       return InputError(text_, token, absl::StrCat("expected ", what),
-                        absl::StrCat("example: ", kCreate));
+                        absl::StrCat("example: ", kCreateExample));
     }
     *name = token.text;
     ++token_index_;
@@ -91,9 +91,9 @@ absl::StatusOr<IndexCommand> ParseIndexCommand(Slice text) {
 }
 
 std::string CreateCommandText(const IndexSpec& spec) {
-  return absl::StrCat("create index ", WordText(spec.name), " on ",
-                      spec.prefix.empty() ? "" : WordText(spec.prefix),
-                      "* field ", WordText(spec.field));
+  return absl::StrCat("create index ", QuoteIfNeeded(spec.name), " on ",
+                      spec.prefix.empty() ? "" : QuoteIfNeeded(spec.prefix),
+                      "* field ", QuoteIfNeeded(spec.field));
 }
 
 }  // namespace wringer::query

@@ -33,7 +33,7 @@ inline std::string Quoted(Slice text) {
 
 // The text of a key, a prefix or a field. Quoted only if the parser would read
 // the bare word as something else.
-inline std::string WordText(Slice text) {
+inline std::string QuoteIfNeeded(Slice text) {
   const bool bare = !text.empty() &&
                     std::all_of(text.begin(), text.end(), IsWordChar) &&
                     text != "key" && text != "value" && text != "not";

@@ -17,7 +17,7 @@ bool IsDigit(char letter) {
   return absl::ascii_isdigit(static_cast<unsigned char>(letter));
 }
 
-std::optional<Number> WithDecimals(Slice text, std::size_t point) {
+std::optional<Number> ParseWithFraction(Slice text, std::size_t point) {
   const bool negative = text[0] == '-';
   const Slice whole = text.substr(negative ? 1 : 0, point - (negative ? 1 : 0));
   const Slice decimals = text.substr(point + 1);
@@ -46,16 +46,16 @@ bool Number::Add(const Number& other) {
   return true;
 }
 
-std::string ToFullText(const Number& number) {
+std::string ToFixedPointText(const Number& number) {
   const std::int64_t after = number.billionths();
   return absl::StrFormat("%s%d.%09d",
-                         after < 0 && number.whole() == 0 ? "-" : "",
-                         number.whole(), after < 0 ? -after : after);
+                         after < 0 && number.integer_part() == 0 ? "-" : "",
+                         number.integer_part(), after < 0 ? -after : after);
 }
 
 std::string ToText(const Number& number) {
-  if (number.billionths() == 0) return absl::StrCat(number.whole());
-  std::string text = ToFullText(number);
+  if (number.billionths() == 0) return absl::StrCat(number.integer_part());
+  std::string text = ToFixedPointText(number);
   text.erase(text.find_last_not_of('0') + 1);
   return text;
 }
@@ -65,7 +65,7 @@ std::optional<Number> AsNumber(Slice text) {
   if (const auto integer = ParseInteger(text)) return Number(*integer);
   const std::size_t point = text.find('.');
   if (point == Slice::npos || point == 0) return std::nullopt;
-  return WithDecimals(text, point);
+  return ParseWithFraction(text, point);
 }
 
 std::optional<Decimal> AsDecimal(Slice text) {
@@ -88,18 +88,20 @@ std::optional<Decimal> AsDecimal(Slice text) {
 }
 
 Number Decimal::Rounded() const {
-  Number rounded = head;
-  if (!tail.empty() && tail[0] >= '5')
+  Number rounded = truncated;
+  if (!extra_digits.empty() && extra_digits[0] >= '5')
     rounded.Add(Number(0, negative ? -1 : 1));
   return rounded;
 }
 
 int Decimal::Compare(const Decimal& other) const {
-  if (head != other.head) return head < other.head ? -1 : 1;
-  if (tail.empty() && other.tail.empty()) return 0;
-  if (tail == other.tail && negative == other.negative) return 0;
+  if (truncated != other.truncated) return truncated < other.truncated ? -1 : 1;
+  if (extra_digits.empty() && other.extra_digits.empty()) return 0;
+  if (extra_digits == other.extra_digits && negative == other.negative)
+    return 0;
   // The sign of the tail that is further from zero decides.
-  const bool less = tail >= other.tail ? negative : !other.negative;
+  const bool less =
+      extra_digits >= other.extra_digits ? negative : !other.negative;
   return less ? -1 : 1;
 }
 

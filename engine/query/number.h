@@ -27,12 +27,14 @@ class Number {
       : billionths_(__int128{whole} * kBillion + billionths) {}
 
   // The integer part, and the fraction in billionths.
-  std::int64_t whole() const { return std::int64_t(billionths_ / kBillion); }
+  std::int64_t integer_part() const {
+    return std::int64_t(billionths_ / kBillion);
+  }
   std::int64_t billionths() const {
     return std::int64_t(billionths_ % kBillion);
   }
-  // Adds `other`. Returns false and adds nothing if whole() would not fit into
-  // 64 bits.
+  // Adds `other`. Returns false and adds nothing if integer_part() would not
+  // fit into 64 bits.
   bool Add(const Number& other);
 
   auto operator<=>(const Number&) const = default;
@@ -47,7 +49,7 @@ class Number {
 std::string ToText(const Number& number);
 
 // Like ToText, with all nine decimals: "7.000000000".
-std::string ToFullText(const Number& number);
+std::string ToFixedPointText(const Number& number);
 
 // Returns nullopt for a text, and for a number with more than nine decimals.
 // This decides where an index stores a value, so it must not change.
@@ -55,11 +57,11 @@ std::optional<Number> AsNumber(Slice text);
 
 // For example 0.30000000000000004, as floating-point arithmetic gives it.
 struct Decimal {
-  Number head;  // the value up to the ninth decimal
+  Number truncated;  // the value up to the ninth decimal
   // The further decimals, without zeros at the end. Points into the parsed
   // text.
-  Slice tail{};
-  bool negative = false;  // the sign of `tail`
+  Slice extra_digits{};
+  bool negative = false;  // the sign of `extra_digits`
 
   // Rounds to nine decimals, and a half away from zero. Rounds towards zero if
   // the result would not fit.

@@ -38,13 +38,13 @@ struct Page {
   // range of user keys.
   shard::KeyRange user_keys{};
   Selection select;
-  LogPosition at{};  // the state to read; index 0: the newest
+  LogPosition read_position{};  // the state to read; index 0: the newest
   // The client gives up after this time, so the replica may stop then. 0: no
   // limit.
-  Nanos within = 0;
+  Nanos time_limit = 0;
   // Limit of keys to read. 0: reads nothing, and only reports which index it
   // would use.
-  std::uint32_t examine = kMaxExamined;
+  std::uint32_t max_examined = kMaxExamined;
   bool operator==(const Page&) const = default;
 };
 
@@ -69,23 +69,24 @@ struct Row {
 struct PageResult {
   enum class Status : std::uint8_t {
     kDone = 0,
-    kViewExpired = 1,  // the replica does not have the state of Page::at
-    kTimedOut = 2,     // Page::within has passed
-    kTooMany = 3,      // see Totals::too_many
+    // The replica does not have the state of Page::read_position.
+    kViewExpired = 1,
+    kTimedOut = 2,           // Page::time_limit has passed
+    kTooManyAggregates = 3,  // see Aggregator::exceeds_limits
   };
   Status status = Status::kDone;
-  std::vector<Row> rows{};      // kScan, by key
-  std::vector<Total> totals{};  // all other verbs
-  std::uint64_t examined = 0;
-  bool more = false;
-  // If `more`, some keys are not read yet, and the next page begins with this
-  // routing key.
-  std::string next{};
+  std::vector<Row> rows{};              // kScan, by key
+  std::vector<Aggregate> aggregates{};  // all other verbs
+  std::uint64_t keys_examined = 0;
+  bool has_more = false;
+  // If `has_more`, some keys are not read yet, and the next page begins with
+  // this routing key.
+  std::string next_key{};
   // True if matching rows were read but did not fit into the page; this happens
   // only with hash placement. The missing rows come after the last of `rows`,
   // or before the first in a descending scan.
-  bool dropped = false;
-  std::string index{};  // the index used (index.h); empty: full scan
+  bool dropped_rows = false;
+  std::string index_name{};  // the index used (index.h); empty: full scan
   bool operator==(const PageResult&) const = default;
 };
 

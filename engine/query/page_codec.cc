@@ -76,20 +76,20 @@ Condition DecodeCondition(Reader& in, int depth) {
 
 void Encode(const Selection& select, Writer& out) {
   out.U8(std::uint8_t(select.verb));
-  if (select.verb >= Verb::kSum) Encode(select.of, out);
+  if (select.verb >= Verb::kSum) Encode(select.operand, out);
   Encode(select.where, out);
   out.Varint(select.fields.size());
   for (const std::string& field : select.fields) out.Bytes(field);
   out.Bool(select.descending);
   out.Varint(select.limit);
-  out.Bool(select.by.has_value());
-  if (select.by) Encode(*select.by, out);
+  out.Bool(select.group_by.has_value());
+  if (select.group_by) Encode(*select.group_by, out);
 }
 
 Selection DecodeSelection(Reader& in) {
   Selection select;
   select.verb = in.Enum(Verb::kMax);
-  if (select.verb >= Verb::kSum) select.of = DecodeOperand(in);
+  if (select.verb >= Verb::kSum) select.operand = DecodeOperand(in);
   select.where = DecodeCondition(in, 0);
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
     select.fields.push_back(in.String());
@@ -97,30 +97,31 @@ Selection DecodeSelection(Reader& in) {
   select.descending = in.Bool();
   select.limit = in.Varint32();
   if (select.limit == 0) in.Fail();
-  if (in.Bool()) select.by = DecodeOperand(in);
+  if (in.Bool()) select.group_by = DecodeOperand(in);
   return select;
 }
 
-void Encode(const Total& total, Writer& out) {
-  out.Bool(total.by.has_value());
-  if (total.by) out.Bytes(*total.by);
+void Encode(const Aggregate& total, Writer& out) {
+  out.Bool(total.group_by_value.has_value());
+  if (total.group_by_value) out.Bytes(*total.group_by_value);
   out.Varint(total.count);
-  out.Varint(total.texts);
-  out.SignedVarint(total.sum.whole());
+  out.Varint(total.non_numeric_count);
+  out.SignedVarint(total.sum.integer_part());
   out.SignedVarint(total.sum.billionths());
   out.Bool(total.overflowed);
   out.Bytes(total.extreme);
 }
 
-Total DecodeTotal(Reader& in) {
-  Total total;
-  if (in.Bool()) total.by = in.String();
+Aggregate DecodeAggregate(Reader& in) {
+  Aggregate total;
+  if (in.Bool()) total.group_by_value = in.String();
   total.count = in.Varint();
-  total.texts = in.Varint();
+  total.non_numeric_count = in.Varint();
   const std::int64_t whole = in.SignedVarint();
   const std::int64_t billionths = in.SignedVarint();
   total.sum = Number(whole, billionths);
-  if (total.sum.whole() != whole || total.sum.billionths() != billionths) {
+  if (total.sum.integer_part() != whole ||
+      total.sum.billionths() != billionths) {
     in.Fail();
   }
   total.overflowed = in.Bool();
@@ -149,10 +150,10 @@ void EncodePage(const Page& page, std::string* out) {
     writer.Bytes(range.end);
   }
   Encode(page.select, writer);
-  writer.Id(page.at.term);
-  writer.Id(page.at.index);
-  writer.Varint(std::uint64_t(page.within));
-  writer.Varint(page.examine);
+  writer.Id(page.read_position.term);
+  writer.Id(page.read_position.index);
+  writer.Varint(std::uint64_t(page.time_limit));
+  writer.Varint(page.max_examined);
   if (page.placement == shard::Placement::kRange) return;
   writer.Bytes(page.user_keys.begin);
   writer.Bytes(page.user_keys.end);
@@ -168,13 +169,13 @@ absl::Status DecodePage(Slice bytes, Page* page) {
   }
   CheckRanges(page->keys, in);
   page->select = DecodeSelection(in);
-  page->at.term = in.As<Term>();
-  page->at.index = in.As<LogIndex>();
+  page->read_position.term = in.ReadId<Term>();
+  page->read_position.index = in.ReadId<LogIndex>();
   const std::uint64_t within = in.Varint();
   if (within > std::uint64_t(std::numeric_limits<Nanos>::max())) in.Fail();
-  page->within = Nanos(within);
-  page->examine = in.Varint32();
-  if (page->examine > kMaxExamined) in.Fail();
+  page->time_limit = Nanos(within);
+  page->max_examined = in.Varint32();
+  if (page->max_examined > kMaxExamined) in.Fail();
   if (in.ok() && !in.done()) {
     page->placement = shard::Placement::kHash;
     page->user_keys.begin = in.String();
@@ -186,10 +187,10 @@ absl::Status DecodePage(Slice bytes, Page* page) {
 void EncodePageResult(const PageResult& result, std::string* out) {
   Writer writer(out);
   writer.U8(std::uint8_t(result.status));
-  writer.Varint(result.examined);
-  writer.Bool(result.more);
-  writer.Bytes(result.next);
-  writer.Bool(result.dropped);
+  writer.Varint(result.keys_examined);
+  writer.Bool(result.has_more);
+  writer.Bytes(result.next_key);
+  writer.Bool(result.dropped_rows);
   writer.Varint(result.rows.size());
   for (const Row& row : result.rows) {
     writer.Bytes(row.key);
@@ -197,30 +198,30 @@ void EncodePageResult(const PageResult& result, std::string* out) {
     writer.Bool(row.is_record);
     writer.Bytes(row.value);
   }
-  writer.Varint(result.totals.size());
-  for (const Total& total : result.totals) Encode(total, writer);
-  writer.Bytes(result.index);
+  writer.Varint(result.aggregates.size());
+  for (const Aggregate& total : result.aggregates) Encode(total, writer);
+  writer.Bytes(result.index_name);
 }
 
 absl::Status DecodePageResult(Slice bytes, PageResult* result) {
   Reader in(bytes);
   *result = {};
-  result->status = in.Enum(PageResult::Status::kTooMany);
-  result->examined = in.Varint();
-  result->more = in.Bool();
-  result->next = in.String();
-  result->dropped = in.Bool();
+  result->status = in.Enum(PageResult::Status::kTooManyAggregates);
+  result->keys_examined = in.Varint();
+  result->has_more = in.Bool();
+  result->next_key = in.String();
+  result->dropped_rows = in.Bool();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     Row& row = result->rows.emplace_back();
     row.key = in.String();
-    row.tag = in.As<OpId>();
+    row.tag = in.ReadId<OpId>();
     row.is_record = in.Bool();
     row.value = in.String();
   }
   for (std::size_t n = in.Count(5); n > 0 && in.ok(); --n) {
-    result->totals.push_back(DecodeTotal(in));
+    result->aggregates.push_back(DecodeAggregate(in));
   }
-  result->index = in.String();
+  result->index_name = in.String();
   return in.Finish("result of a query");
 }
 

@@ -8,8 +8,8 @@ namespace wringer::query {
 namespace {
 
 // Returns a record with only these fields of `item`. A string has no fields.
-std::string Projected(const std::vector<std::string>& fields,
-                      const Item& item) {
+std::string ProjectFields(const std::vector<std::string>& fields,
+                          const Item& item) {
   txn::Fields kept;
   for (const std::string& name : fields) {
     if (!item.is_record) break;
@@ -26,35 +26,35 @@ std::string Projected(const std::vector<std::string>& fields,
 [[gnu::always_inline]] inline bool PageScan::IsFull(Slice key) {
   const bool enough = in_order_ && (rows_.size() >= page_.select.limit ||
                                     rows_.bytes() >= kMaxPageBytes);
-  if (!enough && result_.examined < page_.examine) [[likely]] {
-    ++result_.examined;
+  if (!enough && result_.keys_examined < page_.max_examined) [[likely]] {
+    ++result_.keys_examined;
     return false;
   }
-  result_.more = true;
-  result_.next.assign(key.data(), key.size());
+  result_.has_more = true;
+  result_.next_key.assign(key.data(), key.size());
   return true;
 }
 
-bool PageScan::TakeDeleted(Slice key) { return !IsFull(key); }
+bool PageScan::AddDeletedKey(Slice key) { return !IsFull(key); }
 
-bool PageScan::Take(const Item& stored) {
+bool PageScan::AddItem(const Item& stored) {
   if (IsFull(stored.key)) return false;
   if (page_.placement == shard::Placement::kRange) {
-    TakeUser(stored);
+    AddUserItem(stored);
     return true;
   }
   Item item = stored;
   item.key = shard::UserKey(page_.placement, stored.key);
-  if (page_.user_keys.Contains(item.key)) TakeUser(item);
+  if (page_.user_keys.Contains(item.key)) AddUserItem(item);
   return true;
 }
 
-void PageScan::TakeUser(const Item& item) {
-  if (!Holds(page_.select.where, item)) return;
+void PageScan::AddUserItem(const Item& item) {
+  if (!Matches(page_.select.where, item)) return;
   if (page_.select.verb == Verb::kScan) {
     AddRow(item);
-  } else if (!totals_.too_many()) {
-    totals_.Add(item);
+  } else if (!aggregator_.exceeds_limits()) {
+    aggregator_.Add(item);
   }
 }
 
@@ -63,20 +63,21 @@ void PageScan::AddRow(const Item& item) {
   rows_.Add({.key = std::string(item.key),
              .tag = item.tag,
              .is_record = item.is_record || !select.fields.empty(),
-             .value = select.fields.empty() ? std::string(item.value)
-                                            : Projected(select.fields, item)});
+             .value = select.fields.empty()
+                          ? std::string(item.value)
+                          : ProjectFields(select.fields, item)});
   if (!in_order_) {
-    rows_.Limit(select.limit, kMaxPageBytes);
+    rows_.TrimTo(select.limit, kMaxPageBytes);
   }
 }
 
 PageResult PageScan::Finish() {
-  if (totals_.too_many()) {
-    result_.status = PageResult::Status::kTooMany;
+  if (aggregator_.exceeds_limits()) {
+    result_.status = PageResult::Status::kTooManyAggregates;
   } else if (page_.select.verb != Verb::kScan) {
-    result_.totals = totals_.Take();
+    result_.aggregates = aggregator_.Take();
   }
-  result_.dropped = rows_.end().has_value();
+  result_.dropped_rows = rows_.cutoff_key().has_value();
   result_.rows = rows_.Take();
   return std::move(result_);
 }

@@ -23,25 +23,25 @@ class PageScan {
       : page_(page),
         in_order_(page.select.verb == Verb::kScan &&
                   ReadsInOrder(page.placement)),
-        totals_(page.select),
+        aggregator_(page.select),
         rows_(page.select.descending) {}
 
   // Returns false if the page is full. The next page then begins with this key.
-  bool Take(const Item& stored);
-  // Like Take, for a deleted key. It counts toward the limit of keys.
-  bool TakeDeleted(Slice key);
+  bool AddItem(const Item& stored);
+  // Like AddItem, for a deleted key. It counts toward the limit of keys.
+  bool AddDeletedKey(Slice key);
   PageResult Finish();
 
  private:
   // `item` has the user's key, not the routing key (engine/shard/placement.h).
-  void TakeUser(const Item& item);
+  void AddUserItem(const Item& item);
   bool IsFull(Slice key);
   void AddRow(const Item& item);
 
   const Page& page_;
   const bool in_order_;  // keys arrive in the requested order
   PageResult result_;
-  Totals totals_;
+  Aggregator aggregator_;
   TopRows rows_;
 };
 

@@ -23,9 +23,10 @@ constexpr int kMaxNestingDepth = 32;
 constexpr Nanos kMaxTimeLimit = 3600 * kSecond;
 
 constexpr std::pair<Slice, Kind> kComparisons[] = {
-    {"=", Kind::kEqual},      {"!=", Kind::kDiffers}, {"<", Kind::kLess},
-    {"<=", Kind::kAtMost},    {">", Kind::kMore},     {">=", Kind::kAtLeast},
-    {"starts", Kind::kStarts}};
+    {"=", Kind::kEqual},          {"!=", Kind::kNotEqual},
+    {"<", Kind::kLess},           {"<=", Kind::kLessOrEqual},
+    {">", Kind::kGreater},        {">=", Kind::kGreaterOrEqual},
+    {"starts", Kind::kStartsWith}};
 
 constexpr std::pair<Slice, wire::ReadLevelKind> kLevels[] = {
     {"local", wire::ReadLevelKind::kLocal},
@@ -47,7 +48,7 @@ class Parser {
   explicit Parser(Slice text) : text_(text) {}
 
   absl::StatusOr<Query> Run() {
-    WR_RETURN_IF_ERROR(Split(text_, &tokens_));
+    WR_RETURN_IF_ERROR(Tokenize(text_, &tokens_));
     query_.explain = TakeIf("explain");
     ReadVerb();
     ReadRange();
@@ -96,7 +97,7 @@ class Parser {
           "a query must begin with scan, count, sum, min or max");
     }
     query_.select.verb = Verb(known - kVerbs.begin());
-    if (query_.select.verb >= Verb::kSum) query_.select.of = ReadOperand();
+    if (query_.select.verb >= Verb::kSum) query_.select.operand = ReadOperand();
   }
 
   static bool IsName(const Token& token) {
@@ -187,7 +188,7 @@ class Parser {
     } while (TakeIf(","));
   }
 
-  void ReadBy() { query_.select.by = ReadOperand(); }
+  void ReadBy() { query_.select.group_by = ReadOperand(); }
   void ReadDesc() { query_.select.descending = true; }
 
   void ReadLimit() {
@@ -226,7 +227,7 @@ class Parser {
                 "strong");
   }
 
-  void ReadWithin() { query_.within = ReadDuration(); }
+  void ReadWithin() { query_.time_limit = ReadDuration(); }
 
   Nanos ReadDuration() {
     const Token word = Take();
@@ -270,8 +271,8 @@ class Parser {
   }
 
   Condition ReadAny(int depth) {
-    return ReadParts(Kind::kAny, "or", [this, depth] {
-      return ReadParts(Kind::kAll, "and",
+    return ReadParts(Kind::kOr, "or", [this, depth] {
+      return ReadParts(Kind::kAnd, "and",
                        [this, depth] { return ReadOne(depth); });
     });
   }

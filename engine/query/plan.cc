@@ -19,7 +19,8 @@ shard::KeyRange IntersectKeys(const shard::KeyRange& a,
   return both;
 }
 
-std::string ReadLine(const Query& query, const std::vector<GroupKeys>& groups) {
+std::string DescribeReadStep(const Query& query,
+                             const std::vector<GroupKeys>& groups) {
   const std::string keys = shard::RangeText(KeysOf(query));
   if (groups.empty())
     return absl::StrCat("read      nothing: no key is in ", keys);
@@ -32,10 +33,10 @@ std::string ReadLine(const Query& query, const std::vector<GroupKeys>& groups) {
                       groups.size() > 1 ? ", in parallel" : "");
 }
 
-std::string ReturnLine(const Selection& select) {
+std::string DescribeReturnStep(const Selection& select) {
   if (select.verb != Verb::kScan) {
     return absl::StrCat("return    one result per group",
-                        select.by ? " for each value of \"by\"" : "",
+                        select.group_by ? " for each value of \"by\"" : "",
                         "; the client combines them");
   }
   return absl::StrCat("return    ",
@@ -58,7 +59,7 @@ std::vector<GroupKeys> SplitByGroup(const shard::KeyRange& keys,
     bool none = false;
     shard::Row shard{.keys = IntersectKeys(row.keys, wanted, &none),
                      .group = row.group,
-                     .since = row.since};
+                     .since_epoch = row.since_epoch};
     if (none) continue;
     const auto same = std::find_if(
         groups.begin(), groups.end(),
@@ -78,7 +79,7 @@ std::vector<GroupKeys> SplitByGroup(const shard::KeyRange& keys,
 std::vector<std::string> Explain(const Query& query,
                                  const shard::Table& table) {
   const std::vector<GroupKeys> groups = SplitByGroup(KeysOf(query), table);
-  std::vector<std::string> lines = {ReadLine(query, groups)};
+  std::vector<std::string> lines = {DescribeReadStep(query, groups)};
   if (table.placement() == shard::Placement::kHash && !groups.empty()) {
     lines.emplace_back(
         "          hash placement: each group scans all its keys");
@@ -87,7 +88,7 @@ std::vector<std::string> Explain(const Query& query,
   if (where != Condition{}) {
     lines.push_back(absl::StrCat("filter    at the groups: ", ToText(where)));
   }
-  lines.push_back(ReturnLine(query.select));
+  lines.push_back(DescribeReturnStep(query.select));
   lines.push_back(groups.size() > 1 && !query.snapshot
                       ? "isolation one snapshot per group; groups may be read "
                         "at different times"

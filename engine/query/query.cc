@@ -19,17 +19,17 @@ const char* SymbolOf(Kind kind) {
   switch (kind) {
     case Kind::kEqual:
       return "=";
-    case Kind::kDiffers:
+    case Kind::kNotEqual:
       return "!=";
     case Kind::kLess:
       return "<";
-    case Kind::kAtMost:
+    case Kind::kLessOrEqual:
       return "<=";
-    case Kind::kMore:
+    case Kind::kGreater:
       return ">";
-    case Kind::kAtLeast:
+    case Kind::kGreaterOrEqual:
       return ">=";
-    case Kind::kStarts:
+    case Kind::kStartsWith:
       return "starts";
     default:
       return "?";
@@ -40,12 +40,12 @@ const char* SymbolOf(Kind kind) {
 // else without them.
 std::string PartText(const Condition& part, bool in_all) {
   const bool brackets =
-      part.kind == Kind::kAny || (part.kind == Kind::kAll && in_all);
+      part.kind == Kind::kOr || (part.kind == Kind::kAnd && in_all);
   return brackets ? absl::StrCat("(", ToText(part), ")") : ToText(part);
 }
 
-std::string Joined(const Condition& condition) {
-  const bool all = condition.kind == Kind::kAll;
+std::string JoinedPartsText(const Condition& condition) {
+  const bool all = condition.kind == Kind::kAnd;
   std::string text;
   for (const Condition& part : condition.parts) {
     absl::StrAppend(&text,
@@ -57,18 +57,19 @@ std::string Joined(const Condition& condition) {
   return text;
 }
 
-std::string RangeWords(const shard::KeyRange& keys) {
+std::string KeyRangeText(const shard::KeyRange& keys) {
   if (keys.begin.empty() && keys.end.empty()) return "*";
   if (shard::RangeOfPrefix(keys.begin) == keys) {
-    return WordText(keys.begin) + "*";
+    return QuoteIfNeeded(keys.begin) + "*";
   }
-  return absl::StrCat("[", keys.begin.empty() ? "" : WordText(keys.begin), ", ",
-                      keys.end.empty() ? "" : WordText(keys.end), ")");
+  return absl::StrCat("[", keys.begin.empty() ? "" : QuoteIfNeeded(keys.begin),
+                      ", ", keys.end.empty() ? "" : QuoteIfNeeded(keys.end),
+                      ")");
 }
 
 std::string LevelText(const wire::ReadLevel& level) {
   return level.kind == wire::ReadLevelKind::kBounded
-             ? absl::StrCat("bounded(", level.bound, "ns)")
+             ? absl::StrCat("bounded(", level.max_staleness, "ns)")
              : LevelName(level);
 }
 
@@ -80,14 +81,16 @@ std::string ClausesOf(const Query& query) {
   }
   for (const std::string& field : select.fields) {
     absl::StrAppend(&text, &field == &select.fields.front() ? " fields " : ", ",
-                    WordText(field));
+                    QuoteIfNeeded(field));
   }
-  if (select.by) absl::StrAppend(&text, " by ", ToText(*select.by));
+  if (select.group_by) absl::StrAppend(&text, " by ", ToText(*select.group_by));
   if (select.descending) text += " desc";
   if (select.limit != kMaxRows) absl::StrAppend(&text, " limit ", select.limit);
-  if (query.after) absl::StrAppend(&text, " after ", WordText(*query.after));
+  if (query.after)
+    absl::StrAppend(&text, " after ", QuoteIfNeeded(*query.after));
   if (query.level) absl::StrAppend(&text, " at ", LevelText(*query.level));
-  if (query.within > 0) absl::StrAppend(&text, " within ", query.within, "ns");
+  if (query.time_limit > 0)
+    absl::StrAppend(&text, " within ", query.time_limit, "ns");
   if (query.snapshot) text += " snapshot";
   return text;
 }
@@ -111,7 +114,7 @@ shard::KeyRange KeysOf(const Query& query) {
 std::string ToText(const Operand& operand) {
   switch (operand.kind) {
     case Operand::Kind::kField:
-      return WordText(operand.field);
+      return QuoteIfNeeded(operand.field);
     case Operand::Kind::kKey:
       return "key";
     case Operand::Kind::kValue:
@@ -122,9 +125,9 @@ std::string ToText(const Operand& operand) {
 
 std::string ToText(const Condition& condition) {
   switch (condition.kind) {
-    case Kind::kAll:
-    case Kind::kAny:
-      return Joined(condition);
+    case Kind::kAnd:
+    case Kind::kOr:
+      return JoinedPartsText(condition);
     case Kind::kNot:
       return absl::StrCat("not ", PartText(condition.parts[0], true));
     case Kind::kExists:
@@ -148,9 +151,9 @@ std::string ToText(const Query& query) {
   std::string text = query.explain ? "explain " : "";
   absl::StrAppend(&text, kVerbs[std::size_t(select.verb)], " ");
   if (select.verb >= Verb::kSum) {
-    absl::StrAppend(&text, ToText(select.of), " ");
+    absl::StrAppend(&text, ToText(select.operand), " ");
   }
-  return absl::StrCat(text, RangeWords(query.keys), ClausesOf(query));
+  return absl::StrCat(text, KeyRangeText(query.keys), ClausesOf(query));
 }
 
 }  // namespace wringer::query

@@ -16,7 +16,7 @@
 namespace wringer::query {
 
 // Limit of the rows that one query returns. It also limits the number of
-// different values of `by`.
+// different values of `group_by`.
 inline constexpr std::uint32_t kMaxRows = 10'000;
 
 // What a condition or a sum reads of a stored key: a field (only records have
@@ -34,23 +34,23 @@ struct Literal {
   bool operator==(const Literal&) const = default;
 };
 
-// If the operand is missing, every comparison is false, even kDiffers.
+// If the operand is missing, every comparison is false, even kNotEqual.
 struct Condition {
   enum class Kind : std::uint8_t {
-    kAll = 0,  // all of `parts` hold; true if there are none
-    kAny = 1,
+    kAnd = 0,  // all of `parts` hold; true if there are none
+    kOr = 1,
     kNot = 2,  // the only part does not hold
     kEqual = 3,
-    kDiffers = 4,
+    kNotEqual = 4,
     kLess = 5,
-    kAtMost = 6,
-    kMore = 7,
-    kAtLeast = 8,
-    kStarts = 9,
+    kLessOrEqual = 6,
+    kGreater = 7,
+    kGreaterOrEqual = 8,
+    kStartsWith = 9,
     kIn = 10,      // equals one of the literals
     kExists = 11,  // the field exists; has no literal
   };
-  Kind kind = Kind::kAll;
+  Kind kind = Kind::kAnd;
   std::vector<Condition> parts{};
   Operand left{};
   std::vector<Literal> literals{};
@@ -68,7 +68,7 @@ enum class Verb : std::uint8_t {
 // The part of a query that each group executes on its own keys.
 struct Selection {
   Verb verb = Verb::kScan;
-  Operand of{};  // operand of kSum, kMin and kMax
+  Operand operand{};  // operand of kSum, kMin and kMax
   Condition where{};
   // For kScan: the fields of a record to return; empty: all.
   std::vector<std::string> fields{};
@@ -76,7 +76,7 @@ struct Selection {
   std::uint32_t limit = kMaxRows;  // maximum number of rows
   // For all verbs except kScan: return one result for each value of this
   // operand.
-  std::optional<Operand> by{};
+  std::optional<Operand> group_by{};
   bool operator==(const Selection&) const = default;
 };
 
@@ -86,7 +86,7 @@ struct Query {
   shard::KeyRange keys{};
   std::optional<std::string> after{};  // kScan: only keys later in scan order
   std::optional<wire::ReadLevel> level{};
-  Nanos within = 0;  // time limit; 0: the client's usual deadline
+  Nanos time_limit = 0;  // time limit; 0: the client's usual deadline
   // If true, all groups are read as they were at one moment, at level `strong`.
   bool snapshot = false;
   bool operator==(const Query&) const = default;

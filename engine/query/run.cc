@@ -16,7 +16,7 @@
 namespace wringer::query {
 namespace {
 
-absl::Status TooManyTotals() {
+absl::Status TooManyAggregatesError() {
   return absl::InvalidArgumentError(
       absl::StrCat("\"by\" produces more than ", kMaxRows,
                    " distinct values, or more than 4 MiB of them: choose "
@@ -25,9 +25,10 @@ absl::Status TooManyTotals() {
 
 }  // namespace
 
-Run::Run(const Query& query, const shard::Table& table, std::uint32_t examine)
+Execution::Execution(const Query& query, const shard::Table& table,
+                     std::uint32_t examine)
     : query_(query),
-      examine_(examine),
+      max_examined_(examine),
       epoch_(table.epoch()),
       placement_(table.placement()) {
   if (query.explain) {
@@ -35,37 +36,37 @@ Run::Run(const Query& query, const shard::Table& table, std::uint32_t examine)
     // Without a condition, the plan is complete. Otherwise ask the groups for a
     // page of zero keys, because only they know whether an index helps.
     if (query.select.where == Condition{}) return;
-    examine_ = 0;
+    max_examined_ = 0;
   }
   for (GroupKeys& keys : SplitByGroup(KeysOf(query), table)) {
-    Part part(query.select.descending);
-    part.answer.group = keys.group;
-    part.answer.shards = std::move(keys.shards);
+    GroupProgress part(query.select.descending);
+    part.result.group = keys.group;
+    part.result.shards = std::move(keys.shards);
     Begin(&part);
-    parts_.push_back(std::move(part));
+    group_progress_.push_back(std::move(part));
   }
 }
 
-void Run::Begin(Part* part) {
-  part->left.clear();
-  for (const shard::Row& shard : part->answer.shards) {
-    part->left.push_back(shard.keys);
+void Execution::Begin(GroupProgress* part) {
+  part->remaining_ranges.clear();
+  for (const shard::Row& shard : part->result.shards) {
+    part->remaining_ranges.push_back(shard.keys);
   }
-  part->answer.node = kNoNode;
-  part->answer.at = {};
+  part->result.node = kNoNode;
+  part->result.read_position = {};
   part->rows = TopRows(query_.select.descending);
-  part->totals.clear();
+  part->aggregates.clear();
   part->needs_request = true;
 }
 
-std::vector<PageRequest> Run::TakeRequests() {
+std::vector<PageRequest> Execution::TakeRequests() {
   std::vector<PageRequest> questions;
-  for (Part& part : parts_) {
+  for (GroupProgress& part : group_progress_) {
     if (!std::exchange(part.needs_request, false) || !failure_.ok()) continue;
-    Page page{.keys = part.left,
+    Page page{.keys = part.remaining_ranges,
               .select = query_.select,
-              .at = part.answer.at,
-              .examine = examine_};
+              .read_position = part.result.read_position,
+              .max_examined = max_examined_};
     if (placement_ == shard::Placement::kHash) {
       page.placement = placement_;
       page.user_keys = KeysOf(query_);
@@ -73,127 +74,130 @@ std::vector<PageRequest> Run::TakeRequests() {
     // Ask for one row more than needed, to learn whether there are more.
     const auto have = InOrder() ? part.rows.size() : 0;
     page.select.limit = query_.select.limit + 1 - std::uint32_t(have);
-    questions.push_back({.group = part.answer.group,
-                         .node = part.answer.node,
+    questions.push_back({.group = part.result.group,
+                         .node = part.result.node,
                          .epoch = epoch_,
                          .page = std::move(page)});
   }
   return questions;
 }
 
-std::vector<GroupId> Run::PendingGroups() const {
+std::vector<GroupId> Execution::PendingGroups() const {
   std::vector<GroupId> groups;
-  for (const Part& part : parts_) groups.push_back(part.answer.group);
+  for (const GroupProgress& part : group_progress_)
+    groups.push_back(part.result.group);
   return groups;
 }
 
-std::size_t Run::answered() const {
-  return std::size_t(std::count_if(parts_.begin(), parts_.end(),
-                                   [](const Part& part) { return part.done; }));
+std::size_t Execution::finished_groups() const {
+  return std::size_t(
+      std::count_if(group_progress_.begin(), group_progress_.end(),
+                    [](const GroupProgress& part) { return part.done; }));
 }
 
-void Run::OnPage(GroupId group, NodeId node, LogPosition at,
-                 PageResult result) {
+void Execution::OnPage(GroupId group, NodeId node, LogPosition at,
+                       PageResult result) {
   const auto part = std::find_if(
-      parts_.begin(), parts_.end(),
-      [group](const Part& one) { return one.answer.group == group; });
-  WR_CHECK(part != parts_.end());
+      group_progress_.begin(), group_progress_.end(),
+      [group](const GroupProgress& one) { return one.result.group == group; });
+  WR_CHECK(part != group_progress_.end());
   WR_CHECK(!part->done && !part->needs_request);
   ++pages_;
-  const bool first = part->answer.at.index == LogIndex{};
+  const bool first = part->result.read_position.index == LogIndex{};
   switch (result.status) {
     case PageResult::Status::kDone:
       break;
     case PageResult::Status::kViewExpired:
       WR_MARK(kQueryBegunAnew);
-      lost_ = query_.snapshot && parts_.size() > 1;
+      snapshot_lost_ = query_.snapshot && group_progress_.size() > 1;
       return Begin(&*part);
     case PageResult::Status::kTimedOut:
       failure_ = absl::DeadlineExceededError("query timed out");
       return;
-    case PageResult::Status::kTooMany:
-      failure_ = TooManyTotals();
+    case PageResult::Status::kTooManyAggregates:
+      failure_ = TooManyAggregatesError();
       return;
   }
   if (first) {
-    part->answer.at = at;
-    part->answer.node = node;
-    part->answer.index = result.index;
+    part->result.read_position = at;
+    part->result.node = node;
+    part->result.index_name = result.index_name;
   }
-  examined_ += result.examined;
+  keys_examined_ += result.keys_examined;
   AddRows(&result, &*part);
-  if (!result.totals.empty()) {
-    if (WR_PLANTED(kQueryCountsLastPage)) part->totals.clear();
-    Totals totals(query_.select);
-    for (const Total& total : part->totals) totals.Add(total);
-    for (const Total& total : result.totals) totals.Add(total);
-    if (totals.too_many()) {
-      failure_ = TooManyTotals();
+  if (!result.aggregates.empty()) {
+    if (WR_PLANTED(kQueryCountsLastPage)) part->aggregates.clear();
+    Aggregator totals(query_.select);
+    for (const Aggregate& total : part->aggregates) totals.Add(total);
+    for (const Aggregate& total : result.aggregates) totals.Add(total);
+    if (totals.exceeds_limits()) {
+      failure_ = TooManyAggregatesError();
       return;
     }
-    part->totals = totals.Take();
+    part->aggregates = totals.Take();
   }
   Advance(result, &*part);
 }
 
 // If the group left out rows of this page, the response must end before them.
 // So drop the rows of other pages that sort after that point.
-void Run::AddRows(PageResult* result, Part* part) {
+void Execution::AddRows(PageResult* result, GroupProgress* part) {
   std::vector<Row>& rows = result->rows;
-  if (result->dropped && !rows.empty()) {
+  if (result->dropped_rows && !rows.empty()) {
     const bool descending = query_.select.descending;
-    part->rows.EndAt(descending ? rows.front().key : rows.back().key);
+    part->rows.CutOffAfter(descending ? rows.front().key : rows.back().key);
   }
   for (Row& row : rows) part->rows.Add(std::move(row));
   if (InOrder()) return;
-  part->rows.Limit(std::size_t{query_.select.limit} + 1, kMaxResponseBytes);
+  part->rows.TrimTo(std::size_t{query_.select.limit} + 1, kMaxResponseBytes);
 }
 
-void Run::Advance(const PageResult& result, Part* part) {
-  if (!result.more) {
+void Execution::Advance(const PageResult& result, GroupProgress* part) {
+  if (!result.has_more) {
     part->done = true;
     return;
   }
   const bool enough = InOrder() && (part->rows.size() > query_.select.limit ||
                                     part->rows.bytes() >= kMaxResponseBytes);
   if (enough) {
-    part->rows.EndAtLastRow();
+    part->rows.CutOffAfterLastRow();
     part->done = true;
     return;
   }
   const bool backward = ReadsBackward(query_.select, placement_);
-  std::erase_if(part->left, [&](const shard::KeyRange& range) {
-    return backward ? range.begin > result.next
-                    : !range.end.empty() && range.end <= result.next;
+  std::erase_if(part->remaining_ranges, [&](const shard::KeyRange& range) {
+    return backward ? range.begin > result.next_key
+                    : !range.end.empty() && range.end <= result.next_key;
   });
-  if (part->left.empty()) {  // inconsistent reply: `more`, but no keys left
+  if (part->remaining_ranges
+          .empty()) {  // inconsistent reply: `has_more`, but no keys left
     part->done = true;
     return;
   }
   part->needs_request = true;
   if (!backward) {
-    std::string& begin = part->left.front().begin;
-    begin = std::max(begin, result.next);
+    std::string& begin = part->remaining_ranges.front().begin;
+    begin = std::max(begin, result.next_key);
     return;
   }
-  std::string& end = part->left.back().end;
-  const std::string after = result.next + '\0';
+  std::string& end = part->remaining_ranges.back().end;
+  const std::string after = result.next_key + '\0';
   if (end.empty() || after < end) end = after;
 }
 
 // If a group has more rows than it sent, its last row is the border of this
 // answer. Rows of other groups after the border are left for the next query,
 // because missing rows of this group may come before them.
-void Run::MergeRows(QueryResult* answer) {
+void Execution::MergeRows(QueryResult* answer) {
   const bool descending = query_.select.descending;
   std::optional<std::string> border;
-  for (const Part& part : parts_) {
-    const std::optional<std::string>& end = part.rows.end();
+  for (const GroupProgress& part : group_progress_) {
+    const std::optional<std::string>& end = part.rows.cutoff_key();
     if (!end) continue;
     if (!border || (descending ? *end > *border : *end < *border)) border = end;
   }
   std::vector<Row>& rows = answer->rows;
-  for (Part& part : parts_) {
+  for (GroupProgress& part : group_progress_) {
     for (Row& row : part.rows.Take()) {
       const bool beyond =
           border && (descending ? row.key < *border : row.key > *border);
@@ -212,20 +216,20 @@ void Run::MergeRows(QueryResult* answer) {
   }
   const bool more = border.has_value() || kept < rows.size();
   rows.erase(rows.begin() + std::ptrdiff_t(kept), rows.end());
-  if (more) answer->next = rows.back().key;
+  if (more) answer->continue_after = rows.back().key;
   if (descending && WR_PLANTED(kQueryRowsUnsorted)) {
     std::reverse(rows.begin(), rows.end());
   }
 }
 
-absl::Status Run::MergeTotals(QueryResult* answer) {
-  Totals totals(query_.select);
-  for (const Part& part : parts_) {
-    for (const Total& total : part.totals) totals.Add(total);
+absl::Status Execution::MergeAggregates(QueryResult* answer) {
+  Aggregator totals(query_.select);
+  for (const GroupProgress& part : group_progress_) {
+    for (const Aggregate& total : part.aggregates) totals.Add(total);
   }
-  if (totals.too_many()) return TooManyTotals();
-  answer->totals = totals.Take();
-  for (const Total& total : answer->totals) {
+  if (totals.exceeds_limits()) return TooManyAggregatesError();
+  answer->aggregates = totals.Take();
+  for (const Aggregate& total : answer->aggregates) {
     if (!total.overflowed) continue;
     return absl::InvalidArgumentError(
         "the sum or a partial sum overflows 64 bits: sum fewer keys");
@@ -233,11 +237,11 @@ absl::Status Run::MergeTotals(QueryResult* answer) {
   return absl::OkStatus();
 }
 
-void Run::AddIndexes(std::vector<std::string>* plan) const {
+void Execution::AddIndexesToPlan(std::vector<std::string>* plan) const {
   StringMap<std::vector<std::uint32_t>> groups;
-  for (const Part& part : parts_) {
-    if (part.answer.index.empty()) continue;
-    groups[part.answer.index].push_back(part.answer.group.value());
+  for (const GroupProgress& part : group_progress_) {
+    if (part.result.index_name.empty()) continue;
+    groups[part.result.index_name].push_back(part.result.group.value());
   }
   for (const auto& [index, users] : groups) {
     plan->insert(plan->begin() + 1,
@@ -247,24 +251,25 @@ void Run::AddIndexes(std::vector<std::string>* plan) const {
   }
 }
 
-absl::StatusOr<QueryResult> Run::Finish() {
+absl::StatusOr<QueryResult> Execution::Finish() {
   WR_CHECK(done());
   WR_RETURN_IF_ERROR(failure_);
   QueryResult answer{.verb = query_.select.verb,
                      .plan = std::move(plan_),
-                     .examined = examined_,
+                     .examined = keys_examined_,
                      .pages = pages_,
                      .placement = placement_};
   if (query_.explain) {
-    AddIndexes(&answer.plan);
+    AddIndexesToPlan(&answer.plan);
     return answer;
   }
   if (query_.select.verb == Verb::kScan) {
     MergeRows(&answer);
   } else {
-    WR_RETURN_IF_ERROR(MergeTotals(&answer));
+    WR_RETURN_IF_ERROR(MergeAggregates(&answer));
   }
-  for (Part& part : parts_) answer.groups.push_back(std::move(part.answer));
+  for (GroupProgress& part : group_progress_)
+    answer.groups.push_back(std::move(part.result));
   answer.epoch = epoch_;
   return answer;
 }

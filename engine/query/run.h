@@ -35,8 +35,8 @@ struct GroupResult {
   GroupId group;
   std::vector<shard::Row> shards{};  // the ranges of keys or slots read
   NodeId node{};                     // the node that answered the first page
-  LogPosition at{};     // the log position of the state that was read
-  std::string index{};  // the index used; empty: full scan
+  LogPosition read_position{};  // the log position of the state that was read
+  std::string index_name{};     // the index used; empty: full scan
 };
 
 struct QueryResult {
@@ -44,8 +44,8 @@ struct QueryResult {
   std::vector<Row> rows{};  // kScan, in the requested order
   // The key of the last row, if there may be more rows. A query with this key
   // as `after` continues the scan.
-  std::optional<std::string> next{};
-  std::vector<Total> totals{};      // all other verbs
+  std::optional<std::string> continue_after{};
+  std::vector<Aggregate> aggregates{};  // all other verbs
   std::vector<std::string> plan{};  // only for `explain`, which reads no keys
   std::vector<GroupResult> groups{};
   ShardEpoch epoch{};          // the epoch that the client sent
@@ -61,13 +61,13 @@ struct PageRequest {
   Page page;
 };
 
-class Run {
+class Execution {
  public:
   // Each page reads at most `examine` keys.
-  Run(const Query& query, const shard::Table& table,
-      std::uint32_t examine = kMaxExamined);
-  Run(const Run&) = delete;
-  Run& operator=(const Run&) = delete;
+  Execution(const Query& query, const shard::Table& table,
+            std::uint32_t examine = kMaxExamined);
+  Execution(const Execution&) = delete;
+  Execution& operator=(const Execution&) = delete;
 
   // Returns the requests to send now. Returns each request only once.
   std::vector<PageRequest> TakeRequests();
@@ -76,48 +76,50 @@ class Run {
   void OnPage(GroupId group, NodeId node, LogPosition at, PageResult result);
 
   // True if all requests were answered, or the query has failed.
-  bool done() const { return !failure_.ok() || answered() == parts_.size(); }
+  bool done() const {
+    return !failure_.ok() || finished_groups() == group_progress_.size();
+  }
   // True if a query with Query::snapshot over several groups must start again,
   // because a group no longer has the state that the query was reading.
-  bool lost() const { return lost_; }
+  bool snapshot_lost() const { return snapshot_lost_; }
   std::vector<GroupId> PendingGroups() const;
-  std::size_t groups() const { return parts_.size(); }
-  std::size_t answered() const;
-  // Returns kInvalidArgument if there are too many totals (Totals::too_many) or
-  // a sum does not fit into 64 bits, and kDeadlineExceeded if a page was
-  // kTimedOut. REQUIRES: done().
+  std::size_t group_count() const { return group_progress_.size(); }
+  std::size_t finished_groups() const;
+  // Returns kInvalidArgument if there are too many totals
+  // (Aggregator::exceeds_limits) or a sum does not fit into 64 bits, and
+  // kDeadlineExceeded if a page was kTimedOut. REQUIRES: done().
   absl::StatusOr<QueryResult> Finish();
 
  private:
-  struct Part {
-    explicit Part(bool descending) : rows(descending) {}
+  struct GroupProgress {
+    explicit GroupProgress(bool descending) : rows(descending) {}
 
-    GroupResult answer;
-    std::vector<shard::KeyRange> left;  // not read yet
+    GroupResult result;
+    std::vector<shard::KeyRange> remaining_ranges;  // not read yet
     bool needs_request = true;
     bool done = false;
     TopRows rows;
-    std::vector<Total> totals;
+    std::vector<Aggregate> aggregates;
   };
 
   bool InOrder() const { return ReadsInOrder(placement_); }
-  void Begin(Part* part);
-  void AddRows(PageResult* result, Part* part);
-  void Advance(const PageResult& result, Part* part);
+  void Begin(GroupProgress* part);
+  void AddRows(PageResult* result, GroupProgress* part);
+  void Advance(const PageResult& result, GroupProgress* part);
   void MergeRows(QueryResult* answer);
   // Adds lines to `plan` that name the index each group uses.
-  void AddIndexes(std::vector<std::string>* plan) const;
-  absl::Status MergeTotals(QueryResult* answer);
+  void AddIndexesToPlan(std::vector<std::string>* plan) const;
+  absl::Status MergeAggregates(QueryResult* answer);
 
   const Query query_;
-  std::uint32_t examine_;
+  std::uint32_t max_examined_;
   const ShardEpoch epoch_;
   const shard::Placement placement_;
-  std::vector<Part> parts_;
+  std::vector<GroupProgress> group_progress_;
   std::vector<std::string> plan_;
   absl::Status failure_;
-  bool lost_ = false;
-  std::uint64_t examined_ = 0;
+  bool snapshot_lost_ = false;
+  std::uint64_t keys_examined_ = 0;
   std::uint64_t pages_ = 0;
 };
 

@@ -28,18 +28,18 @@ std::string Printable(Slice text) {
 // Reads the quoted text at `token->at`. Returns false if it has no closing
 // quote.
 bool ReadQuoted(Slice query, Token* token) {
-  std::size_t i = token->at + 1;
+  std::size_t i = token->offset + 1;
   while (i < query.size()) {
     if (query[i] == '\'') {
       if (i + 1 == query.size() || query[i + 1] != '\'') {
-        token->size = i + 1 - token->at;
+        token->size = i + 1 - token->offset;
         return true;
       }
       ++i;  // two quotes mean one quote in the text
     }
     token->text += query[i++];
   }
-  token->size = query.size() - token->at;
+  token->size = query.size() - token->offset;
   return false;
 }
 
@@ -47,29 +47,31 @@ bool ReadQuoted(Slice query, Token* token) {
 
 absl::Status InputError(Slice query, const Token& token, Slice problem,
                         Slice remedy) {
-  const std::size_t from = token.at - std::min(token.at, kErrorContextChars);
-  const std::size_t behind = token.at + token.size;
-  const std::string place = token.kind == Token::Kind::kEnd
-                                ? "at end of input"
-                                : absl::StrCat("at character ", token.at + 1);
+  const std::size_t from =
+      token.offset - std::min(token.offset, kErrorContextChars);
+  const std::size_t behind = token.offset + token.size;
+  const std::string place =
+      token.kind == Token::Kind::kEnd
+          ? "at end of input"
+          : absl::StrCat("at character ", token.offset + 1);
   return absl::InvalidArgumentError(absl::StrCat(
       Printable(problem), " ", place, ": ", from > 0 ? "..." : "",
-      Printable(query.substr(from, token.at - from)), ">",
+      Printable(query.substr(from, token.offset - from)), ">",
       Printable(
-          query.substr(token.at, std::min(token.size, kErrorContextChars))),
+          query.substr(token.offset, std::min(token.size, kErrorContextChars))),
       "<", Printable(query.substr(behind, kErrorContextChars)),
       query.size() > behind + kErrorContextChars ? "..." : "", "; ",
       Printable(remedy)));
 }
 
-absl::Status Split(Slice query, std::vector<Token>* tokens) {
+absl::Status Tokenize(Slice query, std::vector<Token>* tokens) {
   std::size_t i = 0;
   while (true) {
     while (i < query.size() &&
            absl::ascii_isspace(static_cast<unsigned char>(query[i]))) {
       ++i;
     }
-    Token token{.kind = Token::Kind::kEnd, .at = i};
+    Token token{.kind = Token::Kind::kEnd, .offset = i};
     if (i == query.size()) {
       tokens->push_back(std::move(token));
       return absl::OkStatus();

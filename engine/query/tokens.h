@@ -15,9 +15,9 @@ namespace wringer::query {
 struct Token {
   enum class Kind : std::uint8_t { kEnd, kWord, kText, kSymbol };
   Kind kind = Kind::kEnd;
-  std::string text{};    // without quotes
-  std::size_t at = 0;    // offset in the query
-  std::size_t size = 0;  // length in the query, with quotes
+  std::string text{};      // without quotes
+  std::size_t offset = 0;  // offset in the query
+  std::size_t size = 0;    // length in the query, with quotes
 
   // True if the token is this word or symbol. Always false for a quoted string.
   bool Is(Slice wanted) const {
@@ -26,7 +26,7 @@ struct Token {
 };
 
 // The last token is always kEnd.
-absl::Status Split(Slice query, std::vector<Token>* tokens);
+absl::Status Tokenize(Slice query, std::vector<Token>* tokens);
 
 // Returns an error such as "PROBLEM at character 13: scan user:* >wehre< city;
 // REMEDY". Unprintable characters become "?".

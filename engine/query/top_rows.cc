@@ -6,7 +6,7 @@
 namespace wringer::query {
 
 void TopRows::Add(Row row) {
-  if (end_ && IsAfter(row.key, *end_)) return;
+  if (cutoff_key_ && IsAfter(row.key, *cutoff_key_)) return;
   const std::size_t bytes = SizeOf(row);
   const std::size_t before = rows_.size();
   std::string key = row.key;
@@ -26,19 +26,19 @@ void TopRows::DropLast() {
   rows_.erase(last);
 }
 
-void TopRows::Limit(std::size_t rows, std::size_t bytes) {
+void TopRows::TrimTo(std::size_t rows, std::size_t bytes) {
   bool dropped = false;
   while (rows_.size() > 1 && (rows_.size() > rows || bytes_ > bytes)) {
     DropLast();
     dropped = true;
   }
-  if (dropped) end_ = Last()->first;
+  if (dropped) cutoff_key_ = Last()->first;
 }
 
-void TopRows::EndAt(const std::string& key) {
-  if (end_ && !IsAfter(*end_, key)) return;
-  end_ = key;
-  while (!rows_.empty() && IsAfter(Last()->first, *end_)) DropLast();
+void TopRows::CutOffAfter(const std::string& key) {
+  if (cutoff_key_ && !IsAfter(*cutoff_key_, key)) return;
+  cutoff_key_ = key;
+  while (!rows_.empty() && IsAfter(Last()->first, *cutoff_key_)) DropLast();
 }
 
 std::vector<Row> TopRows::Take() {

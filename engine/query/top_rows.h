@@ -1,7 +1,7 @@
 // The first rows of a scan, in ascending or descending order of keys.
 //
-// Rows may be added in any order. If some rows were left out, end() is the key
-// up to which the rows are complete; rows after it are unknown.
+// Rows may be added in any order. If some rows were left out, cutoff_key() is
+// the key up to which the rows are complete; rows after it are unknown.
 #ifndef WR_ENGINE_QUERY_TOP_ROWS_H_
 #define WR_ENGINE_QUERY_TOP_ROWS_H_
 
@@ -24,20 +24,20 @@ class TopRows {
  public:
   explicit TopRows(bool descending) : descending_(descending) {}
 
-  // Ignores a row that is after end() or has the key of an existing row.
+  // Ignores a row that is after cutoff_key() or has the key of an existing row.
   void Add(Row row);
   // Drops rows from the end until at most `rows` rows and `bytes` bytes are
-  // left. Keeps at least one row. If it drops rows, end() becomes the last key
-  // left.
-  void Limit(std::size_t rows, std::size_t bytes);
+  // left. Keeps at least one row. If it drops rows, cutoff_key() becomes the
+  // last key left.
+  void TrimTo(std::size_t rows, std::size_t bytes);
   // Records that rows after `key` may be missing, and drops the rows after it.
-  void EndAt(const std::string& key);
-  // Calls EndAt with the key of the last row. REQUIRES: there is a row.
-  void EndAtLastRow() { EndAt(Last()->first); }
+  void CutOffAfter(const std::string& key);
+  // Calls CutOffAfter with the key of the last row. REQUIRES: there is a row.
+  void CutOffAfterLastRow() { CutOffAfter(Last()->first); }
 
   std::size_t size() const { return rows_.size(); }
   std::size_t bytes() const { return bytes_; }
-  const std::optional<std::string>& end() const { return end_; }
+  const std::optional<std::string>& cutoff_key() const { return cutoff_key_; }
   // Removes and returns all rows, ascending by key even if `descending`.
   std::vector<Row> Take();
 
@@ -54,7 +54,7 @@ class TopRows {
   bool descending_;
   Rows rows_;  // by key
   std::size_t bytes_ = 0;
-  std::optional<std::string> end_;
+  std::optional<std::string> cutoff_key_;
 };
 
 }  // namespace wringer::query

@@ -56,16 +56,16 @@ class Admission {
     kAdmit,
     kDrop,
     kRefuse,
-    kStuck,  // refuse, and let the client look for another leader
+    kRefuseAsStuck,  // refuse, and let the client look for another leader
   };
 
   struct Request {
-    WorkKind work = WorkKind::kWrite;
-    Nanos timeout = 0;  // 0: none
-    Nanos waited = 0;   // for the CPU, since it reached this machine
+    WorkKind kind = WorkKind::kWrite;
+    Nanos timeout = 0;   // 0: none
+    Nanos cpu_wait = 0;  // for the CPU, since it reached this machine
     // The model gives up on a request after this time; 0: never.
     Nanos model_timeout = 0;
-    std::uint64_t overdue = 0;  // for rule 7: see replication::Status
+    std::uint64_t overdue_responses = 0;  // for rule 7: see replication::Status
     // For rule 4: how long a write waits for the storage engine, and the number
     // of committed log entries that wait for it.
     Nanos store_delay = 0;
@@ -76,16 +76,16 @@ class Admission {
     LogIndex committed{};
     std::uint64_t window_messages = 0;
     std::uint64_t message_bytes = 0;
-    std::uint64_t bytes = 0;  // of this request
-    bool redirected = false;  // this replica would only name the leader
+    std::uint64_t bytes = 0;      // of this request
+    bool would_redirect = false;  // this replica would only name the leader
   };
 
   // The state of an admitted request until it is completed.
-  struct Admitted {
-    WorkKind work = WorkKind::kWrite;
-    Nanos at = 0;
+  struct AdmittedRequest {
+    WorkKind kind = WorkKind::kWrite;
+    Nanos admitted_at = 0;
     Nanos deadline = 0;  // by the monotonic clock; 0: none
-    std::uint64_t number = 0;
+    std::uint64_t sequence = 0;
     std::uint64_t served_before = 0;
     bool saw_no_queue = false;  // few requests were ahead of it
   };
@@ -93,12 +93,12 @@ class Admission {
   explicit Admission(const env::Clock* clock) : clock_(clock) {}
 
   Decision Decide(const Request& request);
-  Admitted Admit(const Request& request);
+  AdmittedRequest Admit(const Request& request);
   // Call once for each result of Admit. `served`: the request was executed.
-  void OnResponded(const Admitted& admitted, bool served);
+  void OnResponded(const AdmittedRequest& admitted, bool served);
 
   // True if the client of this request no longer waits.
-  bool Expired(const Admitted& admitted) const;
+  bool Expired(const AdmittedRequest& admitted) const;
   // True if such a request was executed within twice the timeout of this one. A
   // replica that executes nothing is not overloaded but stuck, and its clients
   // should look for another leader.
@@ -112,47 +112,48 @@ class Admission {
     bool IsPersistent(Nanos now) const;
 
    private:
-    Nanos first_ = 0;
-    Nanos last_ = 0;
+    Nanos first_seen_at_ = 0;
+    Nanos last_seen_at_ = 0;
   };
 
   struct Queue {
-    // Of the admitted requests from number `first` on; 0 after the response.
+    // Of the admitted requests from number `first_sequence` on; 0 after the
+    // response.
     std::deque<Nanos> deadlines;
-    std::uint64_t first = 0;
-    std::size_t open = 0;
-    std::uint64_t served = 0;
-    std::uint64_t newest_served = 0;  // the number of that request
-    Nanos served_at = 0;
+    std::uint64_t first_sequence = 0;
+    std::size_t open_requests = 0;
+    std::uint64_t served_count = 0;
+    std::uint64_t newest_served_sequence = 0;  // the number of that request
+    Nanos last_served_at = 0;
     // Moving averages: the latency, the latency without a queue, and the time
     // between two responses.
     Nanos latency = 0;
     Nanos base_latency = 0;
     Nanos response_interval = 0;
-    DelayTracker late;
+    DelayTracker late_responses;
 
     void DropStuckRequests(Nanos now, bool serves);
     // The latency above which a response counts as late.
-    Nanos Target(Nanos timeout) const;
+    Nanos TargetLatency(Nanos timeout) const;
   };
 
   bool LogIsBehind(const Request& request, Nanos base_latency, Nanos max_delay);
   bool ExceedsWindow(const Request& request);
 
   const env::Clock* const clock_;
-  DelayTracker cpu_;
-  DelayTracker store_;
-  DelayTracker log_;
+  DelayTracker cpu_delay_;
+  DelayTracker store_delay_;
+  DelayTracker log_delay_;
   // Rule 7.
-  struct Round {  // the totals when it began
-    Nanos began = 0;
-    std::uint64_t overdue = 0;
-    std::uint64_t served = 0;
+  struct WindowRound {  // the totals when it began
+    Nanos started_at = 0;
+    std::uint64_t overdue_at_start = 0;
+    std::uint64_t served_at_start = 0;
   } round_;
   std::size_t window_ = 0;  // 0: no limit
   std::size_t served_in_window_ = 0;
   Nanos window_reduced_at_ = 0;
-  std::int64_t write_bytes_ = 0;  // a moving average
+  std::int64_t average_write_bytes_ = 0;  // a moving average
   // The last entry of one window at a time is timed until its commit.
   LogIndex timed_entry_;
   Nanos timed_since_ = 0;

@@ -43,14 +43,15 @@ bool NeedsTime(const wire::Command& command) {
 // now. The leader refuses it without a log entry. Otherwise the retries of such
 // writes fill the log, and delay the entries that release the locks. A leader
 // that executes nothing may have been replaced, so its locks say nothing.
-bool WouldFindKeysLocked(const Parts& parts, const Admission& admission,
-                         const Admission::Admitted& admitted,
+bool WouldFindKeysLocked(const ReplicaComponents& parts,
+                         const Admission& admission,
+                         const Admission::AdmittedRequest& admitted,
                          const wire::Command& command) {
   if (admitted.deadline == 0 || admitted.saw_no_queue ||
       parts.applier == nullptr || parts.applier->locks().empty() ||
       parts.replicator->status().role != Role::kLeader ||
       !admission.IsMakingProgress(
-          {.timeout = admitted.deadline - admitted.at})) {
+          {.timeout = admitted.deadline - admitted.admitted_at})) {
     return false;
   }
   const txn::LockTable& locks = parts.applier->locks();
@@ -70,7 +71,7 @@ bool WouldFindKeysLocked(const Parts& parts, const Admission& admission,
 
 }  // namespace
 
-Driver::Driver(Parts* parts)
+Driver::Driver(ReplicaComponents* parts)
     : parts_(parts),
       admission_(parts->env->clock),
       responder_(parts->outbox.get(), &parts->counters, &admission_),
@@ -79,7 +80,7 @@ Driver::Driver(Parts* parts)
 
 // ---- inputs ----
 
-replication::Now Driver::Now() const {
+replication::ClockReadings Driver::Now() const {
   const env::Instant now = parts_->env->clock->Now();
   return {.monotonic = now.monotonic, .wall = now.wall};
 }
@@ -98,19 +99,20 @@ void Driver::Start(replication::Start start) {
   if (durable_before_start_) OnDurable(parts_->log->durable());
 }
 
-void Driver::Take(const replication::Input& input) {
+void Driver::ProcessInput(const replication::Input& input) {
   if (halted_ || !started_) return;
   parts_->replicator->Step(input, *collecting_);
-  ++changes_;
-  stepped_ = true;
+  ++change_count_;
+  may_have_outputs_ = true;
   if (in_output_loop_) return;
   in_output_loop_ = true;
-  while (std::exchange(stepped_, false) && !collecting_->empty() && !halted_) {
+  while (std::exchange(may_have_outputs_, false) && !collecting_->empty() &&
+         !halted_) {
     std::swap(collecting_, executing_);
     ExecuteOutputs(*executing_);
     executing_->Clear();
     // Use the same Ready again if possible, because it is in the CPU cache.
-    if (!stepped_) std::swap(collecting_, executing_);
+    if (!may_have_outputs_) std::swap(collecting_, executing_);
   }
   in_output_loop_ = false;
   const bool had_role = last_role_.role != Role::kStarting;
@@ -127,7 +129,7 @@ void Driver::CleanUp(Nanos now) {
   parts_->maintenance->WakeIfEngineHasWork();
   if (parts_->applier == nullptr) return;
   lock_waiters_.DropExpired();
-  responder_.FailWaitersAfter(parts_->replicator->status().last.index);
+  responder_.FailWaitersAfter(parts_->replicator->status().last_log.index);
   parts_->snapshot_receiver->DropAbandoned();
   for (const replication::Ticket ticket :
        parts_->reader->DropOverdue(parts_->log->last().index)) {
@@ -138,18 +140,19 @@ void Driver::CleanUp(Nanos now) {
 }
 
 ResourceUsage Driver::resource_usage() const {
-  ResourceUsage held{.requests = responder_.open(),
-                     .oldest_request = responder_.oldest().value(),
-                     .messages = promises_.held(),
+  ResourceUsage held{.requests = responder_.open_requests(),
+                     .oldest_request = responder_.oldest_ticket().value(),
+                     .messages = promises_.held_count(),
                      .locks = lock_waiters_.size()};
   if (parts_->applier == nullptr) return held;
   held.arriving_snapshots = parts_->snapshot_receiver->receiving() ? 1 : 0;
-  held.read_views = parts_->snapshot_sender->held() + parts_->reader->views();
+  held.read_views = parts_->snapshot_sender->open_streams() +
+                    parts_->reader->retained_view_count();
   return held;
 }
 
 void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
-                    const Admission::Admitted& admitted) {
+                    const Admission::AdmittedRequest& admitted) {
   const replication::Ticket ticket = responder_.Open(from, request, admitted);
   if (WouldFindKeysLocked(*parts_, admission_, admitted, request.command)) {
     OpenRequest& open = *responder_.Find(ticket);
@@ -170,16 +173,17 @@ void Driver::Submit(NodeId from, wire::ClientRequest request, Slice payload,
     payload = timed;
     request.command.time = now;
   }
-  const LogIndex next = parts_->replicator->status().last.index.next();
+  const LogIndex next = parts_->replicator->status().last_log.index.next();
   StepWith(replication::Submit{
       .ticket = ticket, .request = std::move(request), .payload = payload});
-  const LogPosition last = parts_->replicator->status().last;
+  const LogPosition last = parts_->replicator->status().last_log;
   if (last.index >= next) responder_.OnAppended(ticket, {last.term, next});
 }
 
 void Driver::Refuse(NodeId from, const wire::ClientRequest& request,
                     Outcome outcome) {
-  responder_.Refuse(from, request, no_space_ ? Outcome::kNoSpace : outcome);
+  responder_.Refuse(from, request,
+                    halted_by_full_disk_ ? Outcome::kNoSpace : outcome);
 }
 
 void Driver::OnTimer(std::uint64_t cookie) {
@@ -195,25 +199,25 @@ void Driver::SendUrgentHeartbeats() {
   const replication::Status& status = parts_->replicator->status();
   if (status.role != Role::kLeader) return;
   for (const NodeId to : status.voters) {
-    if (!parts_->env->bus->Backlogged(to)) continue;
-    if (auto send = parts_->replicator->UrgentHeartbeat(to)) Release(*send);
+    if (!parts_->env->bus->IsBacklogged(to)) continue;
+    if (auto send = parts_->replicator->UrgentHeartbeat(to)) SendOrHold(*send);
   }
 }
 
-void Driver::OnDurable(const log_store::DurableMark& mark) {
-  ++changes_;
+void Driver::OnDurable(const log_store::DurablePoint& mark) {
+  ++change_count_;
   // Recovery may write to the log before Start. Start() then calls OnDurable
   // again.
   if (!started_) durable_before_start_ = true;
   if (!started_ || halted_) return;
   if (parts_->applier != nullptr) parts_->applier->OnDurable();
   parts_->maintenance->OnDurable();
-  ReleaseHeld();
+  SendFulfilledOutputs();
   StepWith(replication::Durable{.log = mark.log, .meta = mark.meta});
 }
 
 void Driver::OnWritten() {
-  if (promises_.waits_for_writes()) ReleaseHeld();
+  if (promises_.waits_for_writes()) SendFulfilledOutputs();
 }
 
 void Driver::OnLogError(const absl::Status& status) { Halt(status); }
@@ -228,7 +232,7 @@ void Driver::ExecuteOutputs(Ready& ready) {
   HandleSnapshotOutputs(ready);
   if (ready.drop_prefix.has_value()) DropPrefix(*ready.drop_prefix);
   if (ready.propose_config.has_value()) {
-    parts_->config->Propose(std::move(*ready.propose_config));
+    parts_->config_link->Propose(std::move(*ready.propose_config));
   }
 }
 
@@ -238,8 +242,8 @@ void Driver::Persist(Ready& ready) {
     // Store the meta data before truncating the log: a model that found
     // corruption records there that it lost entries.
     if (ready.meta.has_value()) PersistMeta(ready);
-    promises_.OnTruncated(*ready.truncate_after, &broken_);
-    DropUnfulfillable(broken_);
+    promises_.OnTruncated(*ready.truncate_after, &unfulfillable_outputs_);
+    DropUnfulfillable(unfulfillable_outputs_);
     if (*ready.truncate_after < parts_->log->base().index) {
       parts_->log->SubmitRestart(LogPosition{});
     } else {
@@ -249,11 +253,12 @@ void Driver::Persist(Ready& ready) {
   if (!ready.append.empty()) {
     const LogIndex before{ready.append.front().index.value() - 1};
     const replication::Role role = parts_->replicator->status().role;
-    parts_->observer->OnAppended({.node = parts_->options.replication.self,
-                                  .incarnation = parts_->outbox->incarnation(),
-                                  .before = parts_->log->TermAt(before),
-                                  .entries = &ready.append,
-                                  .leads = role == replication::Role::kLeader});
+    parts_->observer->OnAppended(
+        {.node = parts_->options.replication.self,
+         .incarnation = parts_->outbox->incarnation(),
+         .previous_term = parts_->log->TermAt(before),
+         .entries = &ready.append,
+         .is_leader = role == replication::Role::kLeader});
     parts_->log->SubmitAppend(std::move(ready.append));
   }
   if (ready.meta.has_value()) PersistMeta(ready);
@@ -271,9 +276,9 @@ void Driver::PersistMeta(Ready& ready) {
 
 // 2. Messages and replies, each when its promise holds.
 void Driver::SendOutputs(Ready& ready) {
-  for (replication::Send& send : ready.sends) Release(send);
-  for (replication::Reply& reply : ready.replies) Release(reply);
-  for (ReplyAfterApply& waiter : ready.after_apply) {
+  for (replication::Send& send : ready.sends) SendOrHold(send);
+  for (replication::Reply& reply : ready.replies) SendOrHold(reply);
+  for (ReplyAfterApply& waiter : ready.replies_after_apply) {
     AwaitApply(std::move(waiter));
   }
 }
@@ -281,7 +286,8 @@ void Driver::SendOutputs(Ready& ready) {
 // 3. Reads, timers and fetches. The numbers are those of the list in driver.h.
 void Driver::ResumeApplying(Ready& ready) {
   for (const replication::Read& read : ready.reads) StartRead(read);
-  for (const auto& verdict : ready.verdicts) FinishConfirmedRead(verdict);
+  for (const auto& verdict : ready.read_confirmations)
+    FinishConfirmedRead(verdict);
   for (const auto& command : ready.timers) SetTimer(command);
   for (const replication::Fetch& fetch : ready.fetches) Fetch(fetch);
   for (replication::StoreRead& read : ready.store_reads) {
@@ -304,7 +310,7 @@ void Driver::HandleSnapshotOutputs(Ready& ready) {
 // ---- promises ----
 
 template <typename Output>
-void Driver::Release(Output& output) {
+void Driver::SendOrHold(Output& output) {
   if (halted_) return;
   switch (promises_.Classify(output.promise)) {
     case Promises::Disposition::kSend:
@@ -312,18 +318,18 @@ void Driver::Release(Output& output) {
     case Promises::Disposition::kHeld:
       return promises_.Hold(std::move(output));
     case Promises::Disposition::kBroken:
-      broken_.push_back(std::move(output));
-      return DropUnfulfillable(broken_);
+      unfulfillable_outputs_.push_back(std::move(output));
+      return DropUnfulfillable(unfulfillable_outputs_);
   }
 }
 
-void Driver::ReleaseHeld() {
-  promises_.Release(&released_, &broken_);
-  for (Promises::Output& output : released_) {
+void Driver::SendFulfilledOutputs() {
+  promises_.Release(&released_outputs_, &unfulfillable_outputs_);
+  for (Promises::Output& output : released_outputs_) {
     std::visit([this](auto& o) { SendNow(o); }, output);
   }
-  released_.clear();
-  DropUnfulfillable(broken_);
+  released_outputs_.clear();
+  DropUnfulfillable(unfulfillable_outputs_);
 }
 
 void Driver::SendNow(replication::Send& send) {
@@ -331,11 +337,11 @@ void Driver::SendNow(replication::Send& send) {
     parts_->observer->OnPromise({.node = parts_->options.replication.self,
                                  .incarnation = parts_->outbox->incarnation(),
                                  .to = send.to,
-                                 .receivers = 1 + send.also.size(),
+                                 .receivers = 1 + send.extra_receivers.size(),
                                  .promise = &send.promise});
   }
   parts_->outbox->Send(send.to, wire::FrameKind::kReplication, send.body,
-                       send.also, send.urgent);
+                       send.extra_receivers, send.urgent);
 }
 
 void Driver::SendNow(replication::Reply& reply) {
@@ -369,8 +375,8 @@ void Driver::ReportWriteAck(const OpenRequest& open, const ClientReply& reply) {
        .key = open.key,
        .version = {reply.token.version, self, reply.tag},
        .position = reply.position,
-       .asked = open.requested_write_level,
-       .given = reply.write_level});
+       .requested_level = open.requested_write_level,
+       .delivered_level = reply.write_level});
 }
 
 // Drops outputs whose promise can no longer hold. Dropping a message is safe,
@@ -388,7 +394,7 @@ void Driver::DropUnfulfillable(Promises::Outputs& broken) {
 // ---- execution ----
 
 void Driver::AwaitApply(ReplyAfterApply waiter) {
-  if (waiter.at.index > parts_->applier->applied().index) {
+  if (waiter.position.index > parts_->applier->applied().index) {
     return responder_.AwaitApply(std::move(waiter));
   }
   // The entry is already executed, so its effects were visible before this
@@ -398,7 +404,7 @@ void Driver::AwaitApply(ReplyAfterApply waiter) {
   reply.ticket = waiter.ticket;
   reply.promise = waiter.promise;
   if (reply.reply.outcome != Outcome::kOk) reply.promise = {};
-  Release(reply);
+  SendOrHold(reply);
 }
 
 void Driver::OnExecuted(const replication::LogEntry& entry,
@@ -413,17 +419,18 @@ void Driver::OnExecuted(const replication::LogEntry& entry,
        .payload_hash = Hash64(entry.payload, std::uint64_t(entry.kind)),
        .state_digest = parts_->applier->state_digest(),
        .result = &result});
-  if (const shard::Change* change = parts_->applier->owned_changed()) {
-    parts_->observer->OnOwnership({.node = parts_->options.replication.self,
-                                   .group = parts_->options.group,
-                                   .position = entry.position(),
-                                   .change = change,
-                                   .owned = &parts_->applier->owned(),
-                                   .held = parts_->applier->held()});
+  if (const shard::Change* change = parts_->applier->ownership_change()) {
+    parts_->observer->OnOwnershipChanged(
+        {.node = parts_->options.replication.self,
+         .group = parts_->options.group,
+         .position = entry.position(),
+         .change = change,
+         .owned = &parts_->applier->owned_ranges(),
+         .range_contents = parts_->applier->range_contents()});
   }
-  responder_.OnExecuted(entry.position(), result, &executed_);
-  for (replication::Reply& reply : executed_) Release(reply);
-  executed_.clear();
+  responder_.OnExecuted(entry.position(), result, &executed_replies_);
+  for (replication::Reply& reply : executed_replies_) SendOrHold(reply);
+  executed_replies_.clear();
   parts_->maintenance->MaybeSchedule();
 }
 
@@ -445,14 +452,15 @@ void Driver::OnAppliedUpTo(LogPosition applied) {
 }
 
 void Driver::OnLogRestarting() {
-  promises_.OnTruncated(LogIndex{0}, &broken_);
-  DropUnfulfillable(broken_);
+  promises_.OnTruncated(LogIndex{0}, &unfulfillable_outputs_);
+  DropUnfulfillable(unfulfillable_outputs_);
 }
 
 void Driver::OnSnapshotInstalling(LogPosition at) {
-  parts_->observer->OnInstalling({.node = parts_->options.replication.self,
-                                  .incarnation = parts_->outbox->incarnation(),
-                                  .position = at});
+  parts_->observer->OnSnapshotInstalling(
+      {.node = parts_->options.replication.self,
+       .incarnation = parts_->outbox->incarnation(),
+       .position = at});
 }
 
 void Driver::OnSnapshotInstalled(LogPosition at, bool ok) {
@@ -460,20 +468,20 @@ void Driver::OnSnapshotInstalled(LogPosition at, bool ok) {
     // The snapshot is durable and replaces the old log, so delete that log.
     log_store::LogStore& log = *parts_->log;
     if (log.last().index > log.base().index) {
-      promises_.OnTruncated(log.base().index, &broken_);
-      DropUnfulfillable(broken_);
+      promises_.OnTruncated(log.base().index, &unfulfillable_outputs_);
+      DropUnfulfillable(unfulfillable_outputs_);
       log.SubmitTruncateSuffix(log.base().index);
     }
     log.SubmitDropPrefix(at);
     responder_.FailWaitersAfter(LogIndex{});
-    parts_->observer->OnInstalled(
+    parts_->observer->OnSnapshotInstalled(
         {.node = parts_->options.replication.self,
          .incarnation = parts_->outbox->incarnation(),
          .position = at,
          .state_digest = parts_->applier->state_digest()});
     parts_->reader->OnApplied(at.index);
   }
-  Step(replication::SnapshotInstalled{.at = at, .ok = ok});
+  Step(replication::SnapshotInstalled{.position = at, .ok = ok});
 }
 
 void Driver::OnSnapshotCorrupt(const absl::Status& why) {
@@ -489,22 +497,23 @@ void Driver::OnScrubbed() {
 void Driver::StartRead(const replication::Read& read) {
   OpenRequest* open = responder_.Find(read.ticket);
   if (open == nullptr) return;
-  open->delivered = read.delivered;
-  open->confirm = read.confirm;
-  parts_->reader->Submit(
-      {.ticket = read.ticket,
-       .at_least = read.at_least,
-       .kind = open->kind,
-       .key = open->key,
-       .read = open->read,
-       .epoch = open->epoch,
-       .refuses_locked = read.delivered.kind != wire::ReadLevelKind::kLocal,
-       .linearizable = read.delivered.kind >= wire::ReadLevelKind::kLease});
+  open->delivered_read_level = read.delivered_level;
+  open->needs_confirmation = read.needs_confirmation;
+  parts_->reader->Submit({.ticket = read.ticket,
+                          .min_applied_index = read.read_index,
+                          .kind = open->kind,
+                          .key = open->key,
+                          .encoded_request = open->encoded_read,
+                          .epoch = open->epoch,
+                          .refuses_locked_keys = read.delivered_level.kind !=
+                                                 wire::ReadLevelKind::kLocal,
+                          .linearizable = read.delivered_level.kind >=
+                                          wire::ReadLevelKind::kLease});
   // A read may wait for a log index that was lost in a failover. Only new
   // writes make the log reach this index again. So waiting reads may use only
   // half of the allowed open requests, and the rest stays free for writes.
   const std::size_t most = parts_->options.limits.open_requests / 2;
-  if (const auto ticket = parts_->reader->DropFurthest(most)) {
+  if (const auto ticket = parts_->reader->DropExcessWaiter(most)) {
     responder_.Respond(*ticket, Outcome::kUnavailable);
   }
 }
@@ -523,7 +532,7 @@ void Driver::OnRead(replication::Ticket ticket,
   // kFailedPrecondition: the engine has stopped, because a write failed.
   if (IsRestorable(response.status()) ||
       absl::IsFailedPrecondition(response.status())) {
-    return OnStateFailed(response.status());
+    return OnStorageEngineFailed(response.status());
   }
   OpenRequest* open = responder_.Find(ticket);
   if (open == nullptr) return;
@@ -536,8 +545,9 @@ void Driver::OnRead(replication::Ticket ticket,
   lock_waiters_.OnResponse(*open, outcome);
   if (!open->keys_to_reserve.empty()) ScheduleLockQueue();
   if (!response.ok()) return responder_.Respond(ticket, outcome);
-  ClientReply reply = Responder::ReplyOf(*response, open->delivered);
-  if (!open->confirm) return responder_.Respond(ticket, std::move(reply));
+  ClientReply reply = Responder::ReplyOf(*response, open->delivered_read_level);
+  if (!open->needs_confirmation)
+    return responder_.Respond(ticket, std::move(reply));
   open->deferred_reply = std::move(reply);
   StepWith(replication::ReadDone{.ticket = ticket});
 }
@@ -547,7 +557,7 @@ void Driver::FinishConfirmedRead(const replication::ReadConfirmation& verdict) {
   if (open == nullptr) return;
   if (!verdict.ok) {
     return responder_.Respond(verdict.ticket, Outcome::kNotLeader,
-                              verdict.hint);
+                              verdict.leader_hint);
   }
   responder_.Respond(verdict.ticket, std::move(open->deferred_reply));
 }
@@ -580,12 +590,12 @@ bool Driver::HandleLockRequest(NodeId from, wire::ClientRequest& request,
     responder_.Refuse(from, request, Outcome::kOverloaded, 0, status.leader);
   } else {
     const Nanos now = parts_->env->clock->Monotonic();
-    const Nanos until = now + txn::LockWait(timeout);
+    const Nanos until = now + txn::MaxLockWait(timeout);
     LockQueue::Waiter waiter{
         .from = from,
         .request = std::move(request),
-        .arrived = now,
-        .executes = pin || lock->kind == Kind::kLockAndRead};
+        .arrived_at = now,
+        .executes_when_granted = pin || lock->kind == Kind::kLockAndRead};
     pin ? queue.AddPin(std::move(waiter), until)
         : queue.Add(*lock, std::move(read.keys), std::move(waiter), until);
   }
@@ -606,15 +616,15 @@ void Driver::ServeLockQueue() {
   const Nanos now = parts_->env->clock->Monotonic();
   const auto is_free = [this](const std::string& key) {
     return parts_->applier->locks().MayWrite(key) &&
-           parts_->applier->owned().AcceptsTransactions(key) &&
-           !lock_waiters_.Reserved(key);
+           parts_->applier->owned_ranges().AcceptsTransactions(key) &&
+           !lock_waiters_.IsReserved(key);
   };
-  for (LockQueue::Waiter& waiter :
-       queue.Take(now, is_free, lock_waiters_.ReservedSince())) {
+  for (LockQueue::Waiter& waiter : queue.TakeReadyWaiters(
+           now, is_free, lock_waiters_.OldestReservationTime())) {
     if (halted_ || !waiter.granted) {
       Refuse(waiter.from, waiter.request,
              halted_ ? Outcome::kUnavailable : Outcome::kLocked);
-    } else if (waiter.executes) {
+    } else if (waiter.executes_when_granted) {
       std::string payload;
       wire::EncodeCommand(waiter.request.command, &payload);
       Submit(waiter.from, std::move(waiter.request), payload);
@@ -623,7 +633,7 @@ void Driver::ServeLockQueue() {
     }
   }
   if (lock_timer_.value() == 0 && !queue.empty()) {
-    ScheduleLockQueue(queue.next_due() - now);
+    ScheduleLockQueue(queue.next_deadline() - now);
   }
 }
 
@@ -637,16 +647,16 @@ void Driver::ReplyToLockRequest(NodeId from,
 
 // ---- leaderless store ----
 
-void Driver::OnMerged(replication::StoreOp op,
+void Driver::OnMerged(replication::StoreOpId op,
                       const replication::Version& winner) {
   promises_.OnMerged(op);
-  ReleaseHeld();
-  StepWith(replication::Merged{.op = op, .winner = winner});
+  SendFulfilledOutputs();
+  StepWith(replication::MergeDone{.op = op, .winner = winner});
   parts_->maintenance->MaybeSchedule();
 }
 
 void Driver::OnStoreChanged(Slice stored_key,
-                            const replication::Versioned* held) {
+                            const replication::VersionedValue* held) {
   const bool hint = IsHintKey(stored_key);
   parts_->observer->OnStoreChanged(
       {.node = parts_->options.replication.self,
@@ -654,18 +664,18 @@ void Driver::OnStoreChanged(Slice stored_key,
                      : replication::StoreSpace::kData,
        .owner = hint ? OwnerOfHint(stored_key) : kNoNode,
        .key = hint ? KeyOfHint(stored_key) : stored_key.substr(1),
-       .held = held});
+       .value = held});
 }
 
-void Driver::OnStoreRead(Slice key, const replication::Versioned* held) {
+void Driver::OnStoreRead(Slice key, const replication::VersionedValue* held) {
   parts_->observer->OnStoreRead(
-      {.node = parts_->options.replication.self, .key = key, .held = held});
+      {.node = parts_->options.replication.self, .key = key, .value = held});
 }
 
-void Driver::OnMergeFailed(replication::StoreOp op) {
-  promises_.OnMergeFailed(op, &broken_);
-  DropUnfulfillable(broken_);
-  Step(replication::Merged{.op = op, .winner = {}, .ok = false});
+void Driver::OnMergeFailed(replication::StoreOpId op) {
+  promises_.OnMergeFailed(op, &unfulfillable_outputs_);
+  DropUnfulfillable(unfulfillable_outputs_);
+  Step(replication::MergeDone{.op = op, .winner = {}, .ok = false});
 }
 
 // ---- the rest ----
@@ -675,7 +685,7 @@ void Driver::SetTimer(const replication::TimerCommand& command) {
   env::TimerId& timer = timers_[command.id];
   if (timer.value() != 0) parts_->env->fibers->CancelTimer(timer);
   timer = command.armed
-              ? parts_->env->fibers->ArmTimer(command.after, this, command.id)
+              ? parts_->env->fibers->ArmTimer(command.delay, this, command.id)
               : env::TimerId{};
 }
 
@@ -690,7 +700,7 @@ void Driver::Fetch(const replication::Fetch& fetch) {
     return fetch.from <= log->base().index || fetch.from > last();
   };
   auto read = [this, log, fetch, last, gone] {
-    replication::Fetched fetched{.peer = fetch.peer, .entries = {}};
+    replication::EntriesFetched fetched{.peer = fetch.peer, .entries = {}};
     if (gone() ||
         !log->ReadEntries(fetch.from, last(), fetch.max_bytes, &fetched.entries)
              .ok()) {
@@ -698,7 +708,7 @@ void Driver::Fetch(const replication::Fetch& fetch) {
     }
     Step(std::move(fetched));
   };
-  if (gone() || log->Cached(fetch.from, last())) return read();
+  if (gone() || log->IsCached(fetch.from, last())) return read();
   parts_->env->fibers->Spawn("log fetch", std::move(read));
 }
 
@@ -721,8 +731,8 @@ void Driver::ReportRoleChange() {
                 .term = status.term,
                 .leader = status.leader,
                 .meta = last_meta_};
-  parts_->observer->OnRole(last_role_);
-  if (parts_->env->trace->on(Component::kReplication)) {
+  parts_->observer->OnRoleChanged(last_role_);
+  if (parts_->env->trace->enabled(Component::kReplication)) {
     parts_->env->trace->Log(Component::kReplication, "node.role",
                             absl::StrCat(replication::RoleName(status.role),
                                          " term=", status.term.value(),
@@ -736,7 +746,7 @@ void Driver::ReportRoleChange() {
 }
 
 void Driver::StopParts() {
-  ++changes_;
+  ++change_count_;
   // Tell the model, so that its status is correct. Its outputs are dropped.
   if (started_) {
     parts_->replicator->Step({.now = Now(), .body = replication::LogFailed{}},
@@ -750,7 +760,7 @@ void Driver::StopParts() {
   if (parts_->expirer != nullptr) parts_->expirer->Stop();
   if (parts_->purger != nullptr) parts_->purger->Stop();
   if (parts_->index_builder != nullptr) parts_->index_builder->Stop();
-  parts_->config->Stop();
+  parts_->config_link->Stop();
   if (parts_->config_member != nullptr) parts_->config_member->Stop();
   if (parts_->detector != nullptr) parts_->detector->Stop();
   if (parts_->applier != nullptr) parts_->applier->Stop();
@@ -762,7 +772,7 @@ void Driver::StopParts() {
 
 void Driver::Halt(const absl::Status& why) {
   if (halted_) return;
-  no_space_ = absl::IsResourceExhausted(why);
+  halted_by_full_disk_ = absl::IsResourceExhausted(why);
   StopParts();
   ReportHalt(why);
 }
@@ -773,7 +783,7 @@ bool Driver::IsRestorable(const absl::Status& failure) const {
          !parts_->options.executes_whole_log;
 }
 
-void Driver::OnStateFailed(const absl::Status& why) {
+void Driver::OnStorageEngineFailed(const absl::Status& why) {
   if (halted_ || !IsRestorable(why)) return Halt(why);
   StopParts();
   parts_->env->fibers->Spawn("damaged copy", [this, why] {

@@ -30,13 +30,13 @@ class Driver final : public Host,
                      public log_store::LogStoreListener,
                      private env::TimerTarget {
  public:
-  explicit Driver(Parts* parts);
+  explicit Driver(ReplicaComponents* parts);
 
   // Gives the model its first input. REQUIRES: all parts are built and loaded.
   void Start(replication::Start start);
   // Gives the model a request that passed the node's limits.
   void Submit(NodeId from, wire::ClientRequest request, Slice payload,
-              const Admission::Admitted& admitted = {});
+              const Admission::AdmittedRequest& admitted = {});
   // If `request` asks for locks or is the probe of a pin (locks/lock_queue.h),
   // takes it over and returns true. Its client waits for `timeout`.
   bool HandleLockRequest(NodeId from, wire::ClientRequest& request,
@@ -56,22 +56,22 @@ class Driver final : public Host,
 
   bool started() const { return started_; }
   bool halted() const { return halted_; }
-  std::size_t open_requests() const { return responder_.open(); }
+  std::size_t open_requests() const { return responder_.open_requests(); }
   ResourceUsage resource_usage() const;
   // Increases with each step of the model and each callback of the log store.
   // While it is unchanged, observers see no change in the model or the log.
-  std::uint64_t changes() const { return changes_; }
+  std::uint64_t change_count() const { return change_count_; }
 
   // Like Step, but saves a move of the input.
   template <typename Body>
   void StepWith(Body body) {
-    Take({.now = Now(), .body = std::move(body)});
+    ProcessInput({.now = Now(), .body = std::move(body)});
   }
 
   // Host.
   void Step(replication::InputBody body) override { StepWith(std::move(body)); }
-  bool Awaited(LogPosition position) const override {
-    return responder_.Awaited(position);
+  bool IsAwaited(LogPosition position) const override {
+    return responder_.IsAwaited(position);
   }
   void OnExecuted(const replication::LogEntry& entry,
                   const session::Result& result) override;
@@ -86,29 +86,29 @@ class Driver final : public Host,
   bool DropIfExpired(replication::Ticket ticket) override;
   void OnRead(replication::Ticket ticket,
               absl::StatusOr<ReadResult> response) override;
-  void OnMerged(replication::StoreOp op,
+  void OnMerged(replication::StoreOpId op,
                 const replication::Version& winner) override;
   bool WatchesStore() const override {
     return parts_->observer->watches_store();
   }
   void OnStoreChanged(Slice stored_key,
-                      const replication::Versioned* held) override;
-  void OnStoreRead(Slice key, const replication::Versioned* held) override;
-  void OnMergeFailed(replication::StoreOp op) override;
+                      const replication::VersionedValue* held) override;
+  void OnStoreRead(Slice key, const replication::VersionedValue* held) override;
+  void OnMergeFailed(replication::StoreOpId op) override;
   void Halt(const absl::Status& why) override;
-  void OnStateFailed(const absl::Status& why) override;
+  void OnStorageEngineFailed(const absl::Status& why) override;
 
   // log_store::LogStoreListener.
-  void OnDurable(const log_store::DurableMark& mark) override;
+  void OnDurable(const log_store::DurablePoint& mark) override;
   void OnWritten() override;
   void OnLogError(const absl::Status& status) override;
 
  private:
   void OnTimer(std::uint64_t cookie) override;
-  replication::Now Now() const;
+  replication::ClockReadings Now() const;
   // Steps the model and carries out its outputs. Does nothing before the start
   // and after a halt.
-  void Take(const replication::Input& input);
+  void ProcessInput(const replication::Input& input);
 
   // These execute the parts of a Ready, in this order.
   void ExecuteOutputs(replication::Ready& ready);
@@ -122,8 +122,8 @@ class Driver final : public Host,
   // drops it if the promise can never hold. Instead of a dropped reply, the
   // client gets kUnknown.
   template <typename Output>
-  void Release(Output& output);
-  void ReleaseHeld();
+  void SendOrHold(Output& output);
+  void SendFulfilledOutputs();
   void SendNow(replication::Send& send);
   void SendNow(replication::Reply& reply);
   void ReportWriteAck(const OpenRequest& open, const wire::ClientReply& reply);
@@ -158,19 +158,20 @@ class Driver final : public Host,
   // got its data back from other replicas.
   void RemoveQuarantineIfRestored();
 
-  Parts* const parts_;
+  ReplicaComponents* const parts_;
   bool started_ = false;
   bool durable_before_start_ = false;
   bool halted_ = false;
-  bool no_space_ = false;  // halted because the disk is full
+  bool halted_by_full_disk_ = false;  // halted because the disk is full
 
   // The model writes to one Ready while the other is being executed.
-  std::array<replication::Ready, 2> readies_;
-  replication::Ready* collecting_ = &readies_[0];
-  replication::Ready* executing_ = &readies_[1];
+  std::array<replication::Ready, 2> ready_buffers_;
+  replication::Ready* collecting_ = &ready_buffers_[0];
+  replication::Ready* executing_ = &ready_buffers_[1];
   bool in_output_loop_ = false;
-  bool stepped_ = false;  // the model may have new outputs in `collecting_`
-  std::uint64_t changes_ = 0;
+  // The model may have new outputs in `collecting_`.
+  bool may_have_outputs_ = false;
+  std::uint64_t change_count_ = 0;
   Nanos clean_up_at_ = 0;
 
   Admission admission_;
@@ -182,9 +183,9 @@ class Driver final : public Host,
   RoleChanged last_role_;
   MetaVersion last_meta_;  // the last version given to the log store
   // Scratch buffers, kept as members to reuse their memory.
-  std::vector<replication::Reply> executed_;
-  Promises::Outputs released_;
-  Promises::Outputs broken_;
+  std::vector<replication::Reply> executed_replies_;
+  Promises::Outputs released_outputs_;
+  Promises::Outputs unfulfillable_outputs_;
 };
 
 }  // namespace wringer::replica

@@ -45,12 +45,12 @@ class Expirer final : private env::TimerTarget {
   // Call after an entry was executed. Does not yield.
   void MaybeSchedule() {
     const std::int64_t end = applier_->earliest_expiry();
-    if (end != 0 && (armed_for_ == 0 || end < armed_for_)) Arm(0);
+    if (end != 0 && (timer_expiry_ms_ == 0 || end < timer_expiry_ms_)) Arm(0);
   }
   void Stop() { stopped_ = true; }
 
  private:
-  bool Leads() const {
+  bool IsLeader() const {
     return replicator_->status().role == replication::Role::kLeader;
   }
   std::int64_t Now() const { return env_->clock->Wall() / kMillisecond; }
@@ -70,15 +70,16 @@ class Expirer final : private env::TimerTarget {
   bool stopped_ = false;
   bool scanning_ = false;
   env::TimerId timer_;
-  std::int64_t armed_for_ = 0;  // expiry time the timer is for; 0: no timer
+  // Expiry time the timer is for; 0: no timer.
+  std::int64_t timer_expiry_ms_ = 0;
   // The next proposal waits until this entry is executed, or its term has
   // ended.
-  LogPosition awaited_;
+  LogPosition awaited_entry_;
   // Set if the last ProposeExpired() could not remove all expired values: the
   // number of expiry times that had been written until then. To keep up with
   // the writers, the next ProposeExpired() may remove one more value for each
   // newer expiry time.
-  std::optional<std::uint64_t> behind_at_;
+  std::optional<std::uint64_t> expiries_when_behind_;
 };
 
 }  // namespace wringer::replica

@@ -22,13 +22,13 @@ const query::Index* IndexBuilder::FindIncompleteIndex() const {
   }
   const auto index = std::find_if(
       indexes.begin(), indexes.end(),
-      [](const query::Index& one) { return one.complete == LogIndex{}; });
+      [](const query::Index& one) { return one.completed_at == LogIndex{}; });
   return index == indexes.end() ? nullptr : &*index;
 }
 
 void IndexBuilder::RecordProgress(const query::Index& index) {
-  name_ = index.spec.name;
-  built_to_ = index.built_to;
+  last_index_name_ = index.spec.name;
+  last_build_cursor_ = index.build_cursor;
 }
 
 void IndexBuilder::MaybeSchedule() {
@@ -39,7 +39,7 @@ void IndexBuilder::MaybeSchedule() {
     timer_ = env_->fibers->ArmTimer(kClientTimeout, this, /*cookie=*/0);
   } else if (took_over_ && HasProgressed(*index)) {
     RecordProgress(*index);
-    propose_(name_);
+    propose_(last_index_name_);
   }
 }
 
@@ -48,7 +48,7 @@ void IndexBuilder::OnTimer(std::uint64_t) {
   const query::Index* const index = FindIncompleteIndex();
   took_over_ = index != nullptr && !HasProgressed(*index) &&
                !WR_PLANTED(kIndexNeverBuilt);
-  if (took_over_) propose_(name_);
+  if (took_over_) propose_(last_index_name_);
   MaybeSchedule();
 }
 

@@ -40,7 +40,8 @@ class IndexBuilder final : private env::TimerTarget {
   // True if the index was built further since the last call of
   // `RecordProgress`.
   bool HasProgressed(const query::Index& index) const {
-    return index.spec.name != name_ || index.built_to != built_to_;
+    return index.spec.name != last_index_name_ ||
+           index.build_cursor != last_build_cursor_;
   }
   void RecordProgress(const query::Index& index);
   void OnTimer(std::uint64_t cookie) override;
@@ -52,8 +53,8 @@ class IndexBuilder final : private env::TimerTarget {
   bool stopped_ = false;
   bool took_over_ = false;  // this replica has taken over from the client
   env::TimerId timer_;
-  std::string name_;
-  std::string built_to_;
+  std::string last_index_name_;
+  std::string last_build_cursor_;
 };
 
 }  // namespace wringer::replica

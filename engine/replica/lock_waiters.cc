@@ -13,7 +13,7 @@ constexpr std::uint32_t kReserveFromAttempt = 3;
 // How long a reservation lasts: longer than a client's longest pause between
 // attempts, plus a round trip. A client that has given up blocks transactions
 // only for this time.
-constexpr Nanos kReserveFor = 500 * kMillisecond;
+constexpr Nanos kReservationDuration = 500 * kMillisecond;
 
 std::vector<std::string> KeysIn(const txn::Batch& batch) {
   std::vector<std::string> keys;
@@ -26,7 +26,7 @@ std::vector<std::string> KeysIn(const txn::Batch& batch) {
 
 }  // namespace
 
-std::vector<std::string> LockWaiters::KeysOf(
+std::vector<std::string> LockWaiters::KeysToReserve(
     const wire::ClientRequest& request) {
   if (request.attempt < kReserveFromAttempt) return {};
   switch (request.command.kind) {
@@ -52,7 +52,7 @@ void LockWaiters::OnResponse(const OpenRequest& open, wire::Outcome outcome) {
     if (outcome == wire::Outcome::kLocked) {
       Reservation& reservation = reservations_[{key, open.client, open.op}];
       if (reservation.until <= now) reservation.since = now;
-      reservation.until = now + kReserveFor;
+      reservation.until = now + kReservationDuration;
     } else {
       reservations_.erase({key, open.client, open.op});
     }
@@ -65,7 +65,7 @@ void LockWaiters::DropExpired() {
                 [now](const auto& one) { return one.second.until <= now; });
 }
 
-bool LockWaiters::Reserved(const std::string& key) const {
+bool LockWaiters::IsReserved(const std::string& key) const {
   for (auto it = reservations_.lower_bound({key, ClientId{}, OpId{}});
        it != reservations_.end() && std::get<std::string>(it->first) == key;
        ++it) {
@@ -74,7 +74,7 @@ bool LockWaiters::Reserved(const std::string& key) const {
   return false;
 }
 
-std::optional<Nanos> LockWaiters::ReservedSince() const {
+std::optional<Nanos> LockWaiters::OldestReservationTime() const {
   const Nanos now = clock_->Monotonic();
   std::optional<Nanos> oldest;
   for (const auto& [waiter, reservation] : reservations_) {
@@ -91,7 +91,7 @@ bool LockWaiters::VoteNoIfReserved(wire::Command* command) {
   if (command->kind == wire::OpKind::kBatch) queue_.OnCommit(command->op, now);
   txn::Step step;
   const auto taken = [this](const std::string& key) {
-    return Reserved(key) || queue_.IsHeldOrAwaited(key);
+    return IsReserved(key) || queue_.IsHeldOrAwaited(key);
   };
   if (command->kind != wire::OpKind::kTxn ||
       !txn::DecodeStep(command->value, &step).ok() ||

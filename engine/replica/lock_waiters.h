@@ -39,15 +39,16 @@ class LockWaiters {
 
   // The keys to reserve if `request` meets a lock. Empty for the first few
   // attempts, and for requests other than get, put, delete, cas and batch.
-  static std::vector<std::string> KeysOf(const wire::ClientRequest& request);
+  static std::vector<std::string> KeysToReserve(
+      const wire::ClientRequest& request);
   // Reserves the keys of `open` if it has met a lock, and otherwise frees them.
   void OnResponse(const OpenRequest& open, wire::Outcome outcome);
   // If `command` prepares a transaction on a key that is reserved or locked for
   // others, changes it into the step `vote` and returns true.
   bool VoteNoIfReserved(wire::Command* command);
-  bool Reserved(const std::string& key) const;
+  bool IsReserved(const std::string& key) const;
   // When the oldest reservation began, if there is one.
-  std::optional<Nanos> ReservedSince() const;
+  std::optional<Nanos> OldestReservationTime() const;
   // Removes the reservations whose clients have given up.
   void DropExpired();
   // Reservations and queued transactions.

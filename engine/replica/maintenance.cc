@@ -15,14 +15,14 @@ namespace {
 constexpr std::uint64_t kScrubStepBytes = 256 << 10;
 // The scrub pauses 9 times as long as a step took, so it uses at most 10% of a
 // slow disk's time.
-constexpr Nanos kPausePerRead = 9;
+constexpr Nanos kScrubPauseFactor = 9;
 // How often a nearly full disk is checked for space that can be freed.
 constexpr Nanos kReclaimInterval = kSecond;
 // A purge has ended if it has removed nothing for this long.
 constexpr Nanos kPurgeIdleTime = kSecond;
 // Reclaiming space reads all data. It is worth that only if one in this many
 // entries of the engine was purged.
-constexpr std::uint64_t kEntriesPerPurged = 8;
+constexpr std::uint64_t kMaxKeysPerPurgedKey = 8;
 
 }  // namespace
 
@@ -38,7 +38,7 @@ Maintenance::Maintenance(const ReplicaOptions& options, env::Env* env,
       log_(log),
       applier_(applier),
       host_(host),
-      work_(env->fibers),
+      work_available_(env->fibers),
       log_waiters_(env->fibers) {}
 
 Maintenance::~Maintenance() {
@@ -48,7 +48,8 @@ Maintenance::~Maintenance() {
 void Maintenance::Start() {
   if (applier_ != nullptr) index_at_checkpoint_ = applier_->applied().index;
   env_->fibers->Spawn("maintenance", [this] { Run(); });
-  if (options_.scrub > 0) env_->fibers->Spawn("scrub", [this] { Scrub(); });
+  if (options_.scrub_bytes_per_second > 0)
+    env_->fibers->Spawn("scrub", [this] { Scrub(); });
 }
 
 bool Maintenance::CheckpointDue() const {
@@ -71,21 +72,21 @@ bool Maintenance::CheckpointDue() const {
          bytes_at_checkpoint_ + options_.checkpoint_bytes;
 }
 
-bool Maintenance::NearlyFull() const {
+bool Maintenance::IsDiskNearlyFull() const {
   return env_->files->FreeBytes() < options_.reserve_bytes();
 }
 
 // Forces checkpoints, to free space. Usually a checkpoint starts after enough
 // bytes were written. But a nearly full disk accepts little more than
 // deletions, and they are too small to reach that limit.
-void Maintenance::MakeRoom() {
+void Maintenance::FreeDiskSpace() {
   LogIndex done;
-  while (!stopped_ && NearlyFull()) {
+  while (!stopped_ && IsDiskNearlyFull()) {
     const Nanos began = env_->clock->Monotonic();
     if (done != applier_->applied().index) {
       done = applier_->applied().index;
       reclaim_due_ = true;
-      work_.WakeOne();
+      work_available_.WakeOne();
       // Wait for the checkpoint and for the engine's other work. Do not wait
       // for work that failed on a full disk: it may need the space that the
       // next forced checkpoint frees.
@@ -96,40 +97,42 @@ void Maintenance::MakeRoom() {
     }
     const Nanos took = env_->clock->Monotonic() - began;
     env_->fibers->Sleep(
-        std::clamp(kPausePerRead * took, kReclaimInterval, 60 * kSecond));
+        std::clamp(kScrubPauseFactor * took, kReclaimInterval, 60 * kSecond));
   }
-  making_room_ = false;
+  freeing_disk_space_ = false;
 }
 
 // Without further writes, no checkpoint would come, and the engine's files
 // would keep the purged keys and their old values.
 void Maintenance::ReclaimPurged() {
-  while (purged_seen_ != applier_->tombstones_purged()) {
-    purged_seen_ = applier_->tombstones_purged();
+  while (purged_at_last_check_ != applier_->tombstones_purged()) {
+    purged_at_last_check_ = applier_->tombstones_purged();
     env_->fibers->Sleep(kPurgeIdleTime);
   }
   awaits_purge_ = false;
-  const std::uint64_t purged = purged_seen_ - purged_reclaimed_;
-  if (stopped_ || kEntriesPerPurged * purged < engine_->stats().keys) return;
-  purged_reclaimed_ = purged_seen_;
+  const std::uint64_t purged = purged_at_last_check_ - purged_at_last_reclaim_;
+  if (stopped_ || kMaxKeysPerPurgedKey * purged < engine_->stats().keys) return;
+  purged_at_last_reclaim_ = purged_at_last_check_;
   reclaim_due_ = true;
-  work_.WakeOne();
+  work_available_.WakeOne();
 }
 
 void Maintenance::MaybeSchedule() {
   if (applier_ != nullptr && !awaits_purge_ &&
-      purged_seen_ != applier_->tombstones_purged()) {
+      purged_at_last_check_ != applier_->tombstones_purged()) {
     awaits_purge_ = true;
     env_->fibers->Spawn("reclaim", [this] { ReclaimPurged(); });
   }
   const Nanos now = env_->clock->Monotonic();
-  if (now >= next_space_check_ && applier_ != nullptr && !making_room_) {
+  if (now >= next_space_check_ && applier_ != nullptr && !freeing_disk_space_) {
     next_space_check_ = now + kReclaimInterval / 10;
-    making_room_ = NearlyFull();
-    if (making_room_) env_->fibers->Spawn("make-room", [this] { MakeRoom(); });
+    freeing_disk_space_ = IsDiskNearlyFull();
+    if (freeing_disk_space_)
+      env_->fibers->Spawn("make-room", [this] { FreeDiskSpace(); });
   }
-  if (work_.empty()) return;  // the fiber is busy and will check again
-  if (engine_->HasWork() || CheckpointDue()) work_.WakeOne();
+  if (work_available_.empty())
+    return;  // the fiber is busy and will check again
+  if (engine_->HasWork() || CheckpointDue()) work_available_.WakeOne();
 }
 
 void Maintenance::AwaitLog(SequenceNumber sequence) {
@@ -147,7 +150,7 @@ void Maintenance::AwaitLog(SequenceNumber sequence) {
 void Maintenance::Run() {
   while (!stopped_) {
     if (!engine_->HasWork() && !CheckpointDue()) {
-      work_.Wait();
+      work_available_.Wait();
       continue;
     }
     writing_ = true;
@@ -164,10 +167,10 @@ void Maintenance::Run() {
       env_->fibers->Sleep(options_.checkpoint_retry);
       continue;
     }
-    if (!status.ok()) return host_->OnStateFailed(status);
+    if (!status.ok()) return host_->OnStorageEngineFailed(status);
     // Give up the kept log well before the replica must refuse writes.
-    const bool tight =
-        making_room_ || env_->files->FreeBytes() < 2 * options_.reserve_bytes();
+    const bool tight = freeing_disk_space_ ||
+                       env_->files->FreeBytes() < 2 * options_.reserve_bytes();
     const bool halves = options_.keep_log > 0 && WR_PLANTED(kLogKeepsHalf);
     ReportDroppablePrefix(tight ? 0 : options_.keep_log / (halves ? 2 : 1));
   }
@@ -176,7 +179,7 @@ void Maintenance::Run() {
 void Maintenance::OnScrubCorruption(const absl::Status& corruption) {
   WR_MARK(kScrubFoundDamage);
   if (options_.replication.members.size() > 1) {
-    return host_->OnStateFailed(corruption);
+    return host_->OnStorageEngineFailed(corruption);
   }
   // This is the only replica, and its other data is still readable, so only log
   // the corruption.
@@ -209,10 +212,10 @@ void Maintenance::Scrub() {
       env_->trace->Log(Component::kNode, "node.scrub_failed",
                        verified.status().message());
     }
-    const auto at_rate =
-        static_cast<Nanos>(MulDivUp(bytes, kSecond, options_.scrub));
+    const auto at_rate = static_cast<Nanos>(
+        MulDivUp(bytes, kSecond, options_.scrub_bytes_per_second));
     const Nanos took = env_->clock->Now().monotonic - began;
-    env_->fibers->Sleep(std::max(at_rate, kPausePerRead * took));
+    env_->fibers->Sleep(std::max(at_rate, kScrubPauseFactor * took));
   }
 }
 
@@ -265,9 +268,11 @@ void Maintenance::ReportDroppablePrefix(std::uint64_t keep) {
   const LogIndex upto =
       DropLimit(applier_->IndexAt(engine_->durable_sequence()), keep);
   // Report the same position again only if the disk is nearly full, because
-  // `at_least` then makes the model drop more entries.
-  if (upto < reported_ || (upto == reported_ && !making_room_)) return;
-  reported_ = upto;
+  // `must_drop_upto` then makes the model drop more entries.
+  if (upto < reported_droppable_index_ ||
+      (upto == reported_droppable_index_ && !freeing_disk_space_))
+    return;
+  reported_droppable_index_ = upto;
   const Term term = log_->TermAt(upto);
   // A replica snapshot has replaced the log, which no longer has the entry.
   if (term.value() == 0) return;
@@ -275,11 +280,12 @@ void Maintenance::ReportDroppablePrefix(std::uint64_t keep) {
   // But even on a nearly full disk, keep a short log. Then a replica that is
   // only a little behind needs no snapshot.
   const std::uint64_t spare =
-      making_room_ ? 0 : env_->files->FreeBytes() / kFreePerKeptByte;
+      freeing_disk_space_ ? 0
+                          : env_->files->FreeBytes() / kRetainedLogSpaceDivisor;
   const LogIndex at_least =
       DropLimit(upto, std::max(spare, options_.checkpoint_bytes / 4));
-  host_->Step(
-      replication::Checkpointed{.upto = {term, upto}, .at_least = at_least});
+  host_->Step(replication::Checkpointed{.upto = {term, upto},
+                                        .must_drop_upto = at_least});
 }
 
 }  // namespace wringer::replica

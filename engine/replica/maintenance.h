@@ -1,6 +1,7 @@
 // Background work that the storage engine asks for, such as checkpoints and
 // compactions. It runs on a fiber of its own, one step at a time. Another fiber
-// looks for corruption in the files of the engine (ReplicaOptions::scrub).
+// looks for corruption in the files of the engine
+// (ReplicaOptions::scrub_bytes_per_second).
 //
 // After a checkpoint the replicated log can be truncated. The model gets the
 // input Checkpointed, and decides how many of the covered entries to keep.
@@ -19,9 +20,9 @@ namespace wringer::replica {
 
 class Maintenance {
  public:
-  // Apart from keep_log, the retained log may take at most 1/kFreePerKeptByte
-  // of the free disk space.
-  static constexpr std::uint64_t kFreePerKeptByte = 8;
+  // Apart from keep_log, the retained log may take at most
+  // 1/kRetainedLogSpaceDivisor of the free disk space.
+  static constexpr std::uint64_t kRetainedLogSpaceDivisor = 8;
 
   // `applier` is null for leaderless models, which have no log to truncate.
   Maintenance(const ReplicaOptions& options, env::Env* env,
@@ -37,7 +38,8 @@ class Maintenance {
   // The engine also gets work without a write: the end of a read view frees
   // files. Does not yield.
   void WakeIfEngineHasWork() {
-    if (!work_.empty() && engine_->HasWork()) work_.WakeOne();
+    if (!work_available_.empty() && engine_->HasWork())
+      work_available_.WakeOne();
   }
   // Waits until the log is durable up to the last entry that had been applied
   // when the storage engine was at `sequence`. This is needed because a leader
@@ -52,10 +54,10 @@ class Maintenance {
   void Run();
   void Scrub();
   // Forces checkpoints while the disk is nearly full, to free space.
-  void MakeRoom();
+  void FreeDiskSpace();
   // Lets the engine free the space of purged keys once the purge has ended.
   void ReclaimPurged();
-  bool NearlyFull() const;
+  bool IsDiskNearlyFull() const;
   void OnScrubCorruption(const absl::Status& corruption);
   bool CheckpointDue() const;
   absl::Status DoWork();
@@ -73,23 +75,23 @@ class Maintenance {
   const Applier* const applier_;
   Host* const host_;
   bool stopped_ = false;
-  bool writing_ = false;      // the engine is writing files
-  bool making_room_ = false;  // MakeRoom is running
-  bool no_space_ = false;     // the last work failed for lack of space
+  bool writing_ = false;             // the engine is writing files
+  bool freeing_disk_space_ = false;  // FreeDiskSpace is running
+  bool no_space_ = false;            // the last work failed for lack of space
   // Asks for a checkpoint, and then for StorageEngine::Reclaim.
   bool reclaim_due_ = false;
   bool awaits_purge_ = false;  // ReclaimPurged is running
   // Applier::tombstones_purged() when ReclaimPurged last looked, and when it
   // last asked for a checkpoint.
-  std::uint64_t purged_seen_ = 0;
-  std::uint64_t purged_reclaimed_ = 0;
+  std::uint64_t purged_at_last_check_ = 0;
+  std::uint64_t purged_at_last_reclaim_ = 0;
   Nanos next_space_check_ = 0;  // when the free space is checked next
   std::uint64_t bytes_at_checkpoint_ = 0;
   std::uint64_t log_bytes_at_checkpoint_ = 0;
   LogIndex index_at_checkpoint_;
   std::uint64_t checkpoints_ = 0;
-  LogIndex reported_;
-  env::WaitQueue work_;
+  LogIndex reported_droppable_index_;
+  env::WaitQueue work_available_;
   env::WaitQueue log_waiters_;
 };
 

@@ -30,21 +30,22 @@
 
 namespace wringer::replica {
 
-struct Parts {
+struct ReplicaComponents {
   ReplicaOptions options;
   env::Env* env = nullptr;
   ReplicaObserver* observer = nullptr;  // not null once the replica is created
   ReplicaCounters counters;
 
   std::unique_ptr<log_store::LogStore> log;
-  std::vector<LogIndex> corrupt;  // corrupt entries at the last recovery
+  // Corrupt entries at the last recovery.
+  std::vector<LogIndex> corrupt_entries;
   // True if the replica started without its state and has not got it back yet.
   // A quarantined copy of the state may still be on disk.
   bool state_lost = false;
   std::unique_ptr<storage::StorageEngine> engine;
   std::unique_ptr<replication::Replicator> replicator;
   std::unique_ptr<Outbox> outbox;
-  std::unique_ptr<ConfigLink> config;
+  std::unique_ptr<ConfigLink> config_link;
   std::unique_ptr<DetectorLink> detector;  // null: no failure detector
   std::unique_ptr<Maintenance> maintenance;
   // Only for models with a log.
@@ -56,12 +57,12 @@ struct Parts {
   std::unique_ptr<Purger> purger;
   std::unique_ptr<Upgrader> upgrader;
   std::unique_ptr<IndexBuilder> index_builder;
-  shard::LoadMeter meter;  // request load, in clusters with shards
+  shard::LoadMeter load_meter;  // request load, in clusters with shards
   std::unique_ptr<SnapshotSender> snapshot_sender;
   std::unique_ptr<SnapshotReceiver> snapshot_receiver;
   // Leaderless models.
   std::unique_ptr<MergeApplier> merge_applier;
-  RecentRequests recent{4096};
+  RecentRequests recent_requests{4096};
 
   bool has_log() const { return replicator->capabilities().has_log; }
 };

@@ -52,30 +52,30 @@ bool Promises::LogHolds(LogPosition position, LogPosition reached,
   return reached.index >= position.index;
 }
 
-Promises::Wait Promises::WaitOf(const Promise& promise) const {
+Promises::WaitReason Promises::WaitReasonOf(const Promise& promise) const {
   constexpr LogIndex kNothing;
-  const log_store::DurableMark durable = log_->durable();
+  const log_store::DurablePoint durable = log_->durable();
   bool broken = false;
   if (promise.written.index != kNothing &&
       !LogHolds(promise.written, log_->written(), &broken)) {
-    return broken ? Wait::kBroken : Wait::kWritten;
+    return broken ? WaitReason::kBroken : WaitReason::kWritten;
   }
   if (promise.log.index != kNothing &&
       !LogHolds(promise.log, durable.log, &broken)) {
-    return broken ? Wait::kBroken : Wait::kLog;
+    return broken ? WaitReason::kBroken : WaitReason::kLog;
   }
-  if (promise.meta > durable.meta) return Wait::kMeta;
+  if (promise.meta > durable.meta) return WaitReason::kMeta;
   const bool merging =
-      promise.merge.value() != 0 && merging_.contains(promise.merge);
-  return merging ? Wait::kMerge : Wait::kNone;
+      promise.merge.value() != 0 && running_merges_.contains(promise.merge);
+  return merging ? WaitReason::kMerge : WaitReason::kNone;
 }
 
 Promises::Disposition Promises::Classify(const Promise& promise) const {
   if (promise.empty()) return Disposition::kSend;
-  switch (WaitOf(promise)) {
-    case Wait::kNone:
+  switch (WaitReasonOf(promise)) {
+    case WaitReason::kNone:
       return Disposition::kSend;
-    case Wait::kBroken:
+    case WaitReason::kBroken:
       return Disposition::kBroken;
     default:
       return Disposition::kHeld;
@@ -84,42 +84,45 @@ Promises::Disposition Promises::Classify(const Promise& promise) const {
 
 void Promises::Hold(Output&& output) {
   const Promise& promise = PromiseOf(output);
-  switch (WaitOf(promise)) {
-    case Wait::kWritten:
-      return InsertOrdered(by_written_, promise.written.index,
+  switch (WaitReasonOf(promise)) {
+    case WaitReason::kWritten:
+      return InsertOrdered(awaiting_log_write_, promise.written.index,
                            std::move(output));
-    case Wait::kLog:
-      return InsertOrdered(by_log_, promise.log.index, std::move(output));
-    case Wait::kMeta:
-      return InsertOrdered(by_meta_, promise.meta, std::move(output));
-    case Wait::kMerge:
-      by_merge_[promise.merge].push_back(std::move(output));
+    case WaitReason::kLog:
+      return InsertOrdered(awaiting_log_sync_, promise.log.index,
+                           std::move(output));
+    case WaitReason::kMeta:
+      return InsertOrdered(awaiting_meta_sync_, promise.meta,
+                           std::move(output));
+    case WaitReason::kMerge:
+      awaiting_merge_[promise.merge].push_back(std::move(output));
       return;
-    case Wait::kNone:
-    case Wait::kBroken:
+    case WaitReason::kNone:
+    case WaitReason::kBroken:
       WR_CHECK_MSG(false, "nothing to wait for");
   }
 }
 
-Promises::Disposition Promises::Offer(Output& output) {
+Promises::Disposition Promises::ClassifyAndHold(Output& output) {
   const Disposition fate = Classify(PromiseOf(output));
   if (fate == Disposition::kHeld) Hold(std::move(output));
   return fate;
 }
 
 void Promises::Release(Outputs* leaving, Outputs* broken) {
-  const log_store::DurableMark mark = log_->durable();
+  const log_store::DurablePoint mark = log_->durable();
   const LogIndex written = log_->written().index;
   const std::size_t first = leaving->size();
-  TakeUpTo(by_written_, written, leaving);
-  TakeUpTo(by_log_, mark.log.index, leaving);
-  TakeUpTo(by_meta_, mark.meta, leaving);
-  for (Output& output : merged_) leaving->push_back(std::move(output));
-  merged_.clear();
+  TakeUpTo(awaiting_log_write_, written, leaving);
+  TakeUpTo(awaiting_log_sync_, mark.log.index, leaving);
+  TakeUpTo(awaiting_meta_sync_, mark.meta, leaving);
+  for (Output& output : outputs_with_merge_done_)
+    leaving->push_back(std::move(output));
+  outputs_with_merge_done_.clear();
   // Some of these outputs still wait for another part of their promise.
   auto kept = leaving->begin() + std::ptrdiff_t(first);
   for (auto output = kept; output != leaving->end(); ++output) {
-    const Disposition fate = Offer(*output);
+    const Disposition fate = ClassifyAndHold(*output);
     if (fate == Disposition::kBroken) broken->push_back(std::move(*output));
     if (fate != Disposition::kSend) continue;
     if (kept != output) *kept = std::move(*output);
@@ -136,43 +139,47 @@ void Promises::OnTruncated(LogIndex after, Outputs* broken) {
     if (lost) broken->push_back(std::move(output));
     return lost;
   };
-  while (!by_written_.empty() && by_written_.back().first > after) {
-    broken->push_back(std::move(by_written_.back().second));
-    by_written_.pop_back();
+  while (!awaiting_log_write_.empty() &&
+         awaiting_log_write_.back().first > after) {
+    broken->push_back(std::move(awaiting_log_write_.back().second));
+    awaiting_log_write_.pop_back();
   }
-  while (!by_log_.empty() && by_log_.back().first > after) {
-    broken->push_back(std::move(by_log_.back().second));
-    by_log_.pop_back();
+  while (!awaiting_log_sync_.empty() &&
+         awaiting_log_sync_.back().first > after) {
+    broken->push_back(std::move(awaiting_log_sync_.back().second));
+    awaiting_log_sync_.pop_back();
   }
   // Outputs in the other queues may also name a truncated entry.
-  for (auto& [meta, output] : std::exchange(by_meta_, {})) {
-    if (!take_if_lost(output)) by_meta_.emplace_back(meta, std::move(output));
+  for (auto& [meta, output] : std::exchange(awaiting_meta_sync_, {})) {
+    if (!take_if_lost(output))
+      awaiting_meta_sync_.emplace_back(meta, std::move(output));
   }
-  for (auto& [merge, outputs] : by_merge_) std::erase_if(outputs, take_if_lost);
+  for (auto& [merge, outputs] : awaiting_merge_)
+    std::erase_if(outputs, take_if_lost);
 }
 
-void Promises::TakeMerge(replication::StoreOp op, Outputs* out) {
-  const auto waiting = by_merge_.find(op);
-  if (waiting == by_merge_.end()) return;
+void Promises::TakeMergeWaiters(replication::StoreOpId op, Outputs* out) {
+  const auto waiting = awaiting_merge_.find(op);
+  if (waiting == awaiting_merge_.end()) return;
   for (Output& output : waiting->second) out->push_back(std::move(output));
-  by_merge_.erase(waiting);
+  awaiting_merge_.erase(waiting);
 }
 
-void Promises::OnMerged(replication::StoreOp op) {
-  merging_.erase(op);
-  TakeMerge(op, &merged_);
+void Promises::OnMerged(replication::StoreOpId op) {
+  running_merges_.erase(op);
+  TakeMergeWaiters(op, &outputs_with_merge_done_);
 }
 
-void Promises::OnMergeFailed(replication::StoreOp op, Outputs* broken) {
-  merging_.erase(op);
-  TakeMerge(op, broken);
+void Promises::OnMergeFailed(replication::StoreOpId op, Outputs* broken) {
+  running_merges_.erase(op);
+  TakeMergeWaiters(op, broken);
 }
 
 void Promises::DropAll() {
-  by_written_.clear();
-  by_log_.clear();
-  by_meta_.clear();
-  by_merge_.clear();
+  awaiting_log_write_.clear();
+  awaiting_log_sync_.clear();
+  awaiting_meta_sync_.clear();
+  awaiting_merge_.clear();
 }
 
 }  // namespace wringer::replica

@@ -37,15 +37,15 @@ class Promises {
   // kSend: the promise holds, and the caller sends `output`. kBroken: the log
   // lost the entry that the promise names, and the caller drops `output`.
   // kHeld: `output` was moved from.
-  Disposition Offer(Output& output);
-  // `Classify` and Hold are the two halves of Offer, for outputs that can
-  // usually be sent at once.
+  Disposition ClassifyAndHold(Output& output);
+  // Classify and Hold are the two halves of ClassifyAndHold, for outputs that
+  // can usually be sent at once.
   Disposition Classify(const replication::Promise& promise) const;
   // REQUIRES: `Classify` has just returned kHeld for the promise.
   void Hold(Output&& output);
 
   // True if an output waits for a log write to reach the page cache.
-  bool waits_for_writes() const { return !by_written_.empty(); }
+  bool waits_for_writes() const { return !awaiting_log_write_.empty(); }
   // Moves the outputs whose promise now holds to `*leaving`, and those whose
   // promise is broken to `*broken`.
   void Release(Outputs* leaving, Outputs* broken);
@@ -53,16 +53,18 @@ class Promises {
   void OnTruncated(LogIndex after, Outputs* broken);
 
   // Outputs that name the merge `op` wait from this call until OnMerged.
-  void OnMergeStarted(replication::StoreOp op) { merging_.insert(op); }
+  void OnMergeStarted(replication::StoreOpId op) { running_merges_.insert(op); }
   // Call Release next: outputs that waited only for this merge may leave.
-  void OnMerged(replication::StoreOp op);
-  void OnMergeFailed(replication::StoreOp op, Outputs* broken);
+  void OnMerged(replication::StoreOpId op);
+  void OnMergeFailed(replication::StoreOpId op, Outputs* broken);
 
   // Call when nothing more will become durable.
   void DropAll();
-  std::size_t held() const {
-    std::size_t count = by_written_.size() + by_log_.size() + by_meta_.size();
-    for (const auto& [merge, outputs] : by_merge_) count += outputs.size();
+  std::size_t held_count() const {
+    std::size_t count = awaiting_log_write_.size() + awaiting_log_sync_.size() +
+                        awaiting_meta_sync_.size();
+    for (const auto& [merge, outputs] : awaiting_merge_)
+      count += outputs.size();
     return count;
   }
 
@@ -71,25 +73,25 @@ class Promises {
   using Queue = FlatQueue<std::pair<Key, Output>>;
 
   // The first part of a promise that does not hold.
-  enum class Wait { kNone, kWritten, kLog, kMeta, kMerge, kBroken };
-  Wait WaitOf(const replication::Promise& promise) const;
+  enum class WaitReason { kNone, kWritten, kLog, kMeta, kMerge, kBroken };
+  WaitReason WaitReasonOf(const replication::Promise& promise) const;
   // True if the log has the entry at `position`, and `position` is not after
   // `reached`. Also true if a checkpoint has removed the entry. Sets `*broken`
   // if the log has another entry there, or ends earlier.
   bool LogHolds(LogPosition position, LogPosition reached, bool* broken) const;
   static const replication::Promise& PromiseOf(const Output& output);
   // Moves the outputs that wait for the merge `op` to `*out`.
-  void TakeMerge(replication::StoreOp op, Outputs* out);
+  void TakeMergeWaiters(replication::StoreOpId op, Outputs* out);
 
   const log_store::LogStore* log_;
-  Queue<LogIndex> by_written_;
-  Queue<LogIndex> by_log_;
-  Queue<MetaVersion> by_meta_;
+  Queue<LogIndex> awaiting_log_write_;
+  Queue<LogIndex> awaiting_log_sync_;
+  Queue<MetaVersion> awaiting_meta_sync_;
   // Outputs by the merge that they wait for. A map, because thousands of
   // outputs may wait, and each merge releases only a few.
-  std::map<replication::StoreOp, Outputs> by_merge_;
-  Outputs merged_;  // outputs whose merge is done
-  std::set<replication::StoreOp> merging_;
+  std::map<replication::StoreOpId, Outputs> awaiting_merge_;
+  Outputs outputs_with_merge_done_;  // outputs whose merge is done
+  std::set<replication::StoreOpId> running_merges_;
 };
 
 }  // namespace wringer::replica

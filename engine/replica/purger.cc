@@ -30,7 +30,7 @@ bool IsFull(const Purge& purge, std::size_t bytes) {
 
 }  // namespace
 
-bool Purger::Leads(Term term) const {
+bool Purger::IsLeaderIn(Term term) const {
   const replication::Status& status = replicator_->status();
   return !stopped_ && status.role == replication::Role::kLeader &&
          status.term == term;
@@ -38,9 +38,9 @@ bool Purger::Leads(Term term) const {
 
 // The directory and the config group have few keys, and commands of their own.
 bool Purger::HasWork() const {
-  return applier_->last_tombstone() > swept_ && applier_->format() >= 6 &&
+  return applier_->last_tombstone() > swept_upto_ && applier_->format() >= 6 &&
          options_.group != kClusterGroup && !options_.config_group &&
-         Leads(replicator_->status().term);
+         IsLeaderIn(replicator_->status().term);
 }
 
 void Purger::Start() {
@@ -48,7 +48,7 @@ void Purger::Start() {
   env_->fibers->Spawn("purger", [this] {
     while (HasWork()) {
       const absl::Status status = Run();
-      if (!status.ok()) return host_->OnStateFailed(status);
+      if (!status.ok()) return host_->OnStorageEngineFailed(status);
     }
     running_ = false;
   });
@@ -59,17 +59,17 @@ absl::Status Purger::Run() {
   env_->fibers->Sleep(std::max(options_.keep_tombstones, pause_));
   Sweep sweep{.term = replicator_->status().term,
               .purge = {.upto = upto},
-              .next = std::string(1, kDataPrefix)};
-  while (!sweep.next.empty() && Leads(sweep.term)) {
+              .next_key = std::string(1, kDataPrefix)};
+  while (!sweep.next_key.empty() && IsLeaderIn(sweep.term)) {
     WR_RETURN_IF_ERROR(ReadSlice(&sweep));
-    if (sweep.next.empty() || IsFull(sweep.purge, sweep.bytes)) {
+    if (sweep.next_key.empty() || IsFull(sweep.purge, sweep.bytes)) {
       Propose(&sweep);
     } else {
       env_->fibers->Sleep(kSlicePause);
     }
   }
-  pause_ = kPausePerKey * Nanos(sweep.kept);
-  if (sweep.complete && Leads(sweep.term)) swept_ = upto;
+  pause_ = kPausePerKey * Nanos(sweep.keys_kept);
+  if (sweep.complete && IsLeaderIn(sweep.term)) swept_upto_ = upto;
   return absl::OkStatus();
 }
 
@@ -77,12 +77,12 @@ absl::Status Purger::Run() {
 // while an iterator is open.
 absl::Status Purger::ReadSlice(Sweep* sweep) {
   const auto it = engine_->NewIterator();
-  it->Seek(sweep->next);
-  sweep->next.clear();
+  it->Seek(sweep->next_key);
+  sweep->next_key.clear();
   std::size_t read = 0;
   for (; it->Valid() && IsDataKey(it->key()); it->Next(), ++read) {
     if (read == kSliceKeys || IsFull(sweep->purge, sweep->bytes)) {
-      sweep->next = std::string(it->key());
+      sweep->next_key = std::string(it->key());
       break;
     }
     StoredValue held;
@@ -91,8 +91,8 @@ absl::Status Purger::ReadSlice(Sweep* sweep) {
     }
     const Slice key = it->key().substr(1);
     if (!held.tombstone) {
-      ++sweep->kept;
-    } else if (applier_->owned().IsMoving(key)) {
+      ++sweep->keys_kept;
+    } else if (applier_->owned_ranges().IsMoving(key)) {
       sweep->complete = false;
     } else if (held.position.index <= sweep->purge.upto) {
       const bool expired = held.tag == wire::ExpiredTag(held.tag);
@@ -106,18 +106,20 @@ absl::Status Purger::ReadSlice(Sweep* sweep) {
 }
 
 void Purger::Propose(Sweep* sweep) {
-  if (!sweep->purge.keys.empty() && Leads(sweep->term)) {
-    const LogPosition before = replicator_->status().last;
+  if (!sweep->purge.keys.empty() && IsLeaderIn(sweep->term)) {
+    const LogPosition before = replicator_->status().last_log;
     propose_(sweep->purge);
     // The model refuses proposals while it transfers its leadership.
-    if (replicator_->status().last == before) sweep->complete = false;
-    ++sweep->entries;
+    if (replicator_->status().last_log == before) sweep->complete = false;
+    ++sweep->entries_proposed;
   }
   sweep->purge.keys.clear();
   sweep->bytes = 0;
-  if (sweep->entries % kMaxPendingEntries != 0 && !sweep->next.empty()) return;
-  const LogIndex awaited = replicator_->status().last.index;
-  while (Leads(sweep->term) && applier_->applied().index < awaited) {
+  if (sweep->entries_proposed % kMaxPendingEntries != 0 &&
+      !sweep->next_key.empty())
+    return;
+  const LogIndex awaited = replicator_->status().last_log.index;
+  while (IsLeaderIn(sweep->term) && applier_->applied().index < awaited) {
     env_->fibers->Sleep(5 * kSlicePause);
   }
 }

@@ -57,23 +57,24 @@ class Purger {
   // yield.
   void MaybeSchedule() {
     // A follower may lose entries, and other tombstones then get their indexes.
-    if (replicator_->status().role != replication::Role::kLeader) swept_ = {};
+    if (replicator_->status().role != replication::Role::kLeader)
+      swept_upto_ = {};
     if (!running_ && options_.keep_tombstones > 0 && HasWork()) Start();
   }
   void Stop() { stopped_ = true; }
 
  private:
   struct Sweep {
-    Term term;                  // the sweep ends if this term does
-    Purge purge;                // the tombstones that are not proposed yet
-    std::size_t bytes = 0;      // of their keys
-    std::string next{};         // the stored key to continue at; empty: done
-    std::uint64_t kept = 0;     // keys that were read and not purged
-    std::uint64_t entries = 0;  // log entries that were proposed
-    bool complete = true;       // no old tombstone was left out
+    Term term;                    // the sweep ends if this term does
+    Purge purge;                  // the tombstones that are not proposed yet
+    std::size_t bytes = 0;        // of their keys
+    std::string next_key{};       // the stored key to continue at; empty: done
+    std::uint64_t keys_kept = 0;  // keys that were read and not purged
+    std::uint64_t entries_proposed = 0;  // log entries that were proposed
+    bool complete = true;                // no old tombstone was left out
   };
 
-  bool Leads(Term term) const;
+  bool IsLeaderIn(Term term) const;
   bool HasWork() const;
   void Start();
   // These three may yield.
@@ -90,8 +91,8 @@ class Purger {
   const std::function<void(const Purge&)> propose_;
   bool stopped_ = false;
   bool running_ = false;
-  LogIndex swept_;   // no tombstone up to this index is left
-  Nanos pause_ = 0;  // minimum pause before the next sweep
+  LogIndex swept_upto_;  // no tombstone up to this index is left
+  Nanos pause_ = 0;      // minimum pause before the next sweep
 };
 
 }  // namespace wringer::replica

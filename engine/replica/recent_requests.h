@@ -6,7 +6,7 @@
 // give its old value a new version, and so overwrite newer values.
 //
 // A restart empties this set. So a write names the boot of the node that may
-// execute it (ClientRequest::boot), and other boots refuse it.
+// execute it (ClientRequest::boot_id), and other boots refuse it.
 //
 // This set does not detect a client's retry, which has a new attempt number. So
 // a client without a session retries a write only if no earlier attempt can
@@ -35,10 +35,10 @@ class RecentRequests {
     const Key key{request.command.client.value(), request.command.seq.value(),
                   request.attempt};
     if (!seen_.insert(key).second) return false;
-    propose_.push_back(key);
-    if (propose_.size() > capacity_) {
-      seen_.erase(propose_.front());
-      propose_.pop_front();
+    insertion_order_.push_back(key);
+    if (insertion_order_.size() > capacity_) {
+      seen_.erase(insertion_order_.front());
+      insertion_order_.pop_front();
     }
     return true;
   }
@@ -48,7 +48,7 @@ class RecentRequests {
 
   const std::size_t capacity_;
   absl::flat_hash_set<Key> seen_;  // never iterated
-  std::deque<Key> propose_;
+  std::deque<Key> insertion_order_;
 };
 
 }  // namespace wringer::replica

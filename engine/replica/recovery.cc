@@ -33,14 +33,14 @@ bool LogContinuesState(const LogStore& log, const RecoveredLog& recovered,
 // Returns an index that is known to be committed, or 0. An outdated
 // `options.committed` does no harm: index and term identify one entry, and a
 // committed entry stays in the log with all entries before it.
-LogIndex CommittedIn(const LogStore& log, const RecoveredLog& recovered,
-                     const ReplicaOptions& options) {
+LogIndex KnownCommittedIndex(const LogStore& log, const RecoveredLog& recovered,
+                             const ReplicaOptions& options) {
   if (options.executes_whole_log) {
     return recovered.corrupt.empty() ? log.last().index
                                      : recovered.corrupt.front().prev();
   }
   if (recovered.state_lost) return LogIndex{0};
-  const LogPosition remembered = options.committed;
+  const LogPosition remembered = options.known_committed;
   const bool found = remembered.index > log.base().index &&
                      remembered.index <= log.last().index &&
                      recovered.corrupt.empty() &&
@@ -53,8 +53,9 @@ LogIndex CommittedIn(const LogStore& log, const RecoveredLog& recovered,
 // snapshot and dropping the log it replaced, or the end of the log was never
 // synced but the checkpoint was. In both cases the state is durable, and the
 // log restarts after it.
-absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
-                             bool restores_state, RecoveredLog* recovered) {
+absl::Status ReconcileLogWithState(LogStore* log, LogPosition applied,
+                                   bool restores_state,
+                                   RecoveredLog* recovered) {
   if (applied.index < log->base().index) {
     if (applied == LogPosition{} && restores_state) {
       WR_MARK(kStateLost);
@@ -69,7 +70,7 @@ absl::Status JoinLogAndState(LogStore* log, LogPosition applied,
   // The log begins right after the state, but with another term. This is
   // corruption, unless the node restarted the log for a snapshot and crashed
   // before it installed the snapshot.
-  if (applied.index == log->base().index && !recovered->restarted) {
+  if (applied.index == log->base().index && !recovered->was_reset) {
     return absl::DataLossError(
         "the log does not match the state of the storage engine");
   }
@@ -150,11 +151,12 @@ absl::Status CheckJournalExists(env::FileSystem* files,
 
 }  // namespace
 
-absl::StatusOr<replication::Start> RecoverState(Parts& parts,
-                                                log_store::Recovery recovery) {
+absl::StatusOr<replication::Start> RecoverState(
+    ReplicaComponents& parts, log_store::RecoveryResult recovery) {
   // A model stores its hard state only after the engine was opened. So if there
   // is hard state, the engine's files must exist.
-  if (!parts.has_log() && !recovery.log.blank && !recovery.meta.bytes.empty()) {
+  if (!parts.has_log() && !recovery.log.promises_unknown &&
+      !recovery.meta.bytes.empty()) {
     WR_RETURN_IF_ERROR(
         CheckJournalExists(parts.env->files, parts.options.engine));
   }
@@ -169,23 +171,25 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
     WR_RETURN_IF_ERROR(parts.applier->Load());
     start.applied = parts.applier->applied();
     start.config = parts.applier->config();
-    WR_RETURN_IF_ERROR(JoinLogAndState(
+    WR_RETURN_IF_ERROR(ReconcileLogWithState(
         parts.log.get(), start.applied,
         parts.replicator->capabilities().restores_state, &recovery.log));
-    parts.corrupt = recovery.log.corrupt;
+    parts.corrupt_entries = recovery.log.corrupt;
     DropCorruptPrefix(parts.log.get(), start.applied, &recovery.log);
     parts.state_lost =
         recovery.log.state_lost ||
-        (recovery.log.restarted && start.applied == LogPosition{});
-    const bool looks_intact = !recovery.log.blank && !parts.state_lost &&
-                              recovery.log.corrupt.empty();
+        (recovery.log.was_reset && start.applied == LogPosition{});
+    const bool looks_intact = !recovery.log.promises_unknown &&
+                              !parts.state_lost && recovery.log.corrupt.empty();
     if (looks_intact) start.known_durable = parts.options.known_durable;
-    start.committed = CommittedIn(*parts.log, recovery.log, parts.options);
+    start.committed =
+        KnownCommittedIndex(*parts.log, recovery.log, parts.options);
   } else {
     WR_RETURN_IF_ERROR(parts.merge_applier->Load());
-    start.newest = parts.merge_applier->newest();
-    parts.state_lost = recovery.log.blank && !recovery.meta.bytes.empty();
-    parts.corrupt = recovery.log.corrupt;
+    start.newest_version_time = parts.merge_applier->max_version_time();
+    parts.state_lost =
+        recovery.log.promises_unknown && !recovery.meta.bytes.empty();
+    parts.corrupt_entries = recovery.log.corrupt;
   }
   start.log = std::move(recovery.log);
   start.meta = std::move(recovery.meta);
@@ -196,7 +200,7 @@ absl::StatusOr<replication::Start> RecoverState(Parts& parts,
   // the lowest bit with a flag.
   start.entropy =
       parts.env->entropy + 2 * std::uint64_t{parts.options.deleted_replicas};
-  if (parts.env->trace->on(Component::kNode)) {
+  if (parts.env->trace->enabled(Component::kNode)) {
     parts.env->trace->Log(
         Component::kNode, "node.recovered",
         absl::StrCat("incarnation=", start.incarnation.value(),

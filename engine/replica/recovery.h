@@ -15,8 +15,8 @@ namespace wringer::replica {
 // or if entries between the state and the log are missing. Exception: if the
 // engine is empty and the model can restore the state, sets
 // RecoveredLog::state_lost instead.
-absl::StatusOr<replication::Start> RecoverState(Parts& parts,
-                                                log_store::Recovery log);
+absl::StatusOr<replication::Start> RecoverState(ReplicaComponents& parts,
+                                                log_store::RecoveryResult log);
 
 }  // namespace wringer::replica
 

@@ -25,7 +25,7 @@ namespace {
 
 bool GrowsAnIndex(const txn::Step& step) {
   query::IndexCommand order;
-  return query::DecodeIndexCommand(step.index, &order).ok() &&
+  return query::DecodeIndexCommand(step.index_command, &order).ok() &&
          (order.kind == query::IndexCommand::Kind::kCreate ||
           order.kind == query::IndexCommand::Kind::kBuild);
 }
@@ -40,7 +40,7 @@ bool OnlyDeletes(const txn::Batch& batch) {
 // True for commands that may run on a nearly full disk. Deletions and moves of
 // shards to other groups free space. Transactions must finish to unlock their
 // keys. A user must be deletable at any time.
-bool MayUseReserve(const wire::Command& command) {
+bool MayUseReservedSpace(const wire::Command& command) {
   txn::Step step;
   switch (command.kind) {
     case wire::OpKind::kDelete:
@@ -85,7 +85,7 @@ Replica::Replica(const ReplicaOptions& options, env::Env* env,
 }
 
 absl::Status Replica::Build() {
-  Parts& p = parts_;
+  ReplicaComponents& p = parts_;
   WR_ASSIGN_OR_RETURN(p.replicator,
                       replication::NewReplicator(p.options.replication));
   storage::LogBarrier barrier;
@@ -103,7 +103,7 @@ absl::Status Replica::Build() {
   p.outbox = std::make_unique<Outbox>(p.options, p.env);
   driver_ = std::make_unique<Driver>(&p);
   Driver* const host = driver_.get();
-  p.config = std::make_unique<ConfigLink>(
+  p.config_link = std::make_unique<ConfigLink>(
       p.options, p.env, p.outbox.get(), p.log.get(), p.replicator.get(), host);
   if (p.options.detector.kind != failure_detector::DetectorKind::kNone) {
     p.detector = std::make_unique<DetectorLink>(p.options.detector, p.env,
@@ -125,17 +125,19 @@ absl::Status Replica::Build() {
 }
 
 void Replica::BuildLogParts() {
-  Parts& p = parts_;
+  ReplicaComponents& p = parts_;
   Driver* const host = driver_.get();
   p.applier =
       std::make_unique<Applier>(p.options, p.env, p.engine.get(), p.log.get(),
                                 host, p.config_machine.get());
   p.reader = std::make_unique<KeyReader>(p.options, p.env, p.engine.get(),
                                          p.applier.get(), p.replicator.get(),
-                                         host, &p.meter);
+                                         host, &p.load_meter);
   p.expirer = std::make_unique<Expirer>(
       p.env, p.engine.get(), p.applier.get(), p.replicator.get(), host,
-      [this](const std::vector<ExpiredValue>& values) { Expire(values); });
+      [this](const std::vector<ExpiredValue>& values) {
+        ProposeExpiry(values);
+      });
   p.purger = std::make_unique<Purger>(
       p.options, p.env, p.engine.get(), p.applier.get(), p.replicator.get(),
       host, [this](const Purge& purge) {
@@ -152,7 +154,7 @@ void Replica::BuildLogParts() {
       });
   p.index_builder = std::make_unique<IndexBuilder>(
       p.env, p.applier.get(), p.replicator.get(),
-      [this](const std::string& name) { BuildIndex(name); });
+      [this](const std::string& name) { ProposeIndexBuildStep(name); });
   p.snapshot_sender =
       std::make_unique<SnapshotSender>(p.env, p.engine.get(), host);
   p.snapshot_receiver = std::make_unique<SnapshotReceiver>(
@@ -160,7 +162,7 @@ void Replica::BuildLogParts() {
 }
 
 void Replica::BuildConfigMember() {
-  Parts& p = parts_;
+  ReplicaComponents& p = parts_;
   const NodeId self = p.options.replication.self;
   p.config_member = std::make_unique<ConfigMember>(
       p.options, p.env, p.outbox.get(), p.observer, p.replicator.get(),
@@ -174,13 +176,13 @@ void Replica::BuildConfigMember() {
       });
 }
 
-void Replica::Expire(const std::vector<ExpiredValue>& values) {
+void Replica::ProposeExpiry(const std::vector<ExpiredValue>& values) {
   std::string order;
   EncodeExpiredValues(values, &order);
   ProposeInternal(wire::OpKind::kExpire, std::move(order));
 }
 
-void Replica::BuildIndex(const std::string& name) {
+void Replica::ProposeIndexBuildStep(const std::string& name) {
   wire::Command write;
   write.kind = wire::OpKind::kPut;
   if (LacksSpace(write)) return;  // the builder tries again later
@@ -189,7 +191,7 @@ void Replica::BuildIndex(const std::string& name) {
   std::string order;
   txn::EncodeStep({.kind = txn::Step::Kind::kIndex,
                    .txns = {},
-                   .index = query::EncodeIndexCommand(step)},
+                   .index_command = query::EncodeIndexCommand(step)},
                   &order);
   ProposeInternal(wire::OpKind::kTxn, std::move(order));
 }
@@ -201,7 +203,7 @@ void Replica::ProposeInternal(wire::OpKind kind, std::string value) {
   // old shard table. Its execution still checks that the group owns the keys.
   request.command.epoch = ShardEpoch(~ShardEpoch::rep{0});
   request.command.value = std::move(value);
-  request.write_level = capabilities().default_write;
+  request.write_level = capabilities().default_write_level;
   std::string payload;
   wire::EncodeCommand(request.command, &payload);
   driver_->Submit(kNoNode, std::move(request), payload);
@@ -214,7 +216,8 @@ void Replica::Boot() {
 }
 
 void Replica::RunBoot() {
-  absl::StatusOr<log_store::Recovery> log = parts_.log->Open(driver_.get());
+  absl::StatusOr<log_store::RecoveryResult> log =
+      parts_.log->Open(driver_.get());
   absl::StatusOr<replication::Start> start;
   if (log.ok()) {
     parts_.outbox->set_incarnation(log->incarnation);
@@ -222,9 +225,9 @@ void Replica::RunBoot() {
   }
   // From here on requests are answered, even if the node halts and refuses
   // them.
-  recovered_ = true;
+  recovery_finished_ = true;
   if (!log.ok()) return driver_->Halt(log.status());
-  if (!start.ok()) return driver_->OnStateFailed(start.status());
+  if (!start.ok()) return driver_->OnStorageEngineFailed(start.status());
   if (driver_->halted()) return;  // the log failed while it was opened
   if (parts_.applier != nullptr) {
     parts_.applier->Start();
@@ -237,7 +240,7 @@ void Replica::RunBoot() {
   parts_.maintenance->Start();
   driver_->Start(std::move(*start));
   if (driver_->halted()) return;
-  parts_.config->Start();
+  parts_.config_link->Start();
   if (parts_.config_member != nullptr) parts_.config_member->Start();
   if (parts_.detector != nullptr) parts_.detector->Start();
   parts_.observer->OnServing(Inspect());
@@ -247,7 +250,7 @@ void Replica::RunBoot() {
 
 void Replica::OnFrame(NodeId from, const wire::FrameHeader& header,
                       Slice body) {
-  if (!recovered_) return;
+  if (!recovery_finished_) return;
   ReplicaCounters& counters = parts_.counters;
   switch (header.kind) {
     case FrameKind::kClientRequest:
@@ -257,7 +260,7 @@ void Replica::OnFrame(NodeId from, const wire::FrameHeader& header,
           replication::Receive{.from = from, .body = body});
     case FrameKind::kConfigReply:
       if (driver_->halted()) return;
-      if (!parts_.config->OnReply(from, body)) ++counters.frames_malformed;
+      if (!parts_.config_link->OnReply(from, body)) ++counters.frames_malformed;
       return;
     case FrameKind::kConfigRequest:
       if (driver_->halted()) return;
@@ -281,8 +284,9 @@ void Replica::OnFrame(NodeId from, const wire::FrameHeader& header,
     case FrameKind::kDirectoryRequest:
     case FrameKind::kDirectoryReply:
     case FrameKind::kMembersRequest:
+    // Not for a replica.
     case FrameKind::kMembersReply:
-      ++counters.frames_malformed;  // not for a replica
+      ++counters.frames_malformed;
       return;
   }
 }
@@ -311,8 +315,8 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   if (driver_->halted()) {
     return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
   }
-  if (parts_.options.overload_protection && leads() &&
-      driver_->responder().Join(from, request, status()->term)) {
+  if (parts_.options.overload_protection && is_leader() &&
+      driver_->responder().JoinEarlierAttempt(from, request, status()->term)) {
     return;
   }
   if (driver_->open_requests() >= parts_.options.limits.open_requests) {
@@ -323,7 +327,7 @@ void Replica::OnClientRequest(NodeId from, Nanos timeout, Slice body) {
   }
   if (decision != Admission::Decision::kAdmit) {
     WR_MARK(kRequestShed);
-    return Shed(from, request, decision == Admission::Decision::kStuck);
+    return Shed(from, request, decision == Admission::Decision::kRefuseAsStuck);
   }
   if (BacklogIsFull() && !wire::IsRead(request.command.kind)) {
     WR_MARK(kWriteShed);
@@ -346,21 +350,22 @@ Admission::Request Replica::MakeAdmissionRequest(wire::OpKind kind,
                                                  Nanos timeout) const {
   if (!parts_.options.overload_protection) return {};
   Admission::Request work{.timeout = timeout,
-                          .waited = parts_.env->bus->QueueingDelay()};
+                          .cpu_wait = parts_.env->bus->QueueingDelay()};
   const bool read = wire::IsRead(kind);
   if (read) {
     const bool scans =
         kind == wire::OpKind::kQuery || kind == wire::OpKind::kMeasure;
-    work.work =
+    work.kind =
         scans ? Admission::WorkKind::kQuery : Admission::WorkKind::kRead;
   }
   if (parts_.has_log()) {
     const NodeId leader = parts_.replicator->status().leader;
-    work.redirected = !leads() && (!read || leader == kNoNode);
-    if (!read && leads() && parts_.applier != nullptr) {
-      work.store_delay = parts_.applier->TimeToReach(status()->last.index);
+    work.would_redirect = !is_leader() && (!read || leader == kNoNode);
+    if (!read && is_leader() && parts_.applier != nullptr) {
+      work.store_delay =
+          parts_.applier->EstimateTimeToApply(status()->last_log.index);
       work.store_backlog = parts_.applier->backlog();
-      work.log_end = status()->last.index;
+      work.log_end = status()->last_log.index;
       work.committed = status()->commit;
       work.window_messages = capabilities().window_messages;
       work.message_bytes = capabilities().message_bytes;
@@ -368,8 +373,8 @@ Admission::Request Replica::MakeAdmissionRequest(wire::OpKind kind,
     }
   } else {
     work.model_timeout = parts_.options.replication.quorum.request_timeout;
-    work.overdue = parts_.replicator->status().overdue;
-    if (!read) work.store_delay = parts_.merge_applier->delay();
+    work.overdue_responses = parts_.replicator->status().overdue_work_count;
+    if (!read) work.store_delay = parts_.merge_applier->oldest_merge_delay();
   }
   return work;
 }
@@ -378,8 +383,8 @@ void Replica::Shed(NodeId from, const wire::ClientRequest& request,
                    bool stuck) {
   ++parts_.counters.requests_shed;
   if (stuck) return driver_->Refuse(from, request, wire::Outcome::kUnavailable);
-  const NodeId leader = leads() ? parts_.options.replication.self
-                                : parts_.replicator->status().leader;
+  const NodeId leader = is_leader() ? parts_.options.replication.self
+                                    : parts_.replicator->status().leader;
   driver_->responder().Refuse(from, request, wire::Outcome::kOverloaded,
                               /*boot=*/0, leader);
 }
@@ -392,22 +397,23 @@ void Replica::RecordLoad(const wire::Command& command) {
       txn::DecodeStep(command.value, &step).ok() && !step.part.ops.empty()) {
     key = step.part.ops.front().key;
   }
-  if (!key.empty()) parts_.meter.Add(key, parts_.env->clock->Monotonic());
+  if (!key.empty()) parts_.load_meter.Add(key, parts_.env->clock->Monotonic());
 }
 
 bool Replica::CheckNotDuplicate(NodeId from,
                                 const wire::ClientRequest& request) {
-  // Refuse writes that were meant for an earlier boot, because `recent` does
-  // not know what the node executed before its restart.
+  // Refuse writes that were meant for an earlier boot, because
+  // `recent_requests` does not know what the node executed before its restart.
   const env::Env& env = *parts_.env;
   const auto boot = static_cast<std::uint32_t>(
-      RandomKey(env.entropy, Purpose("replica.boot"), env.self.value()) | 1);
-  if (!wire::IsRead(request.command.kind) && request.boot != boot) {
-    if (request.boot != 0) WR_MARK(kRequestOfAnotherBoot);
-    driver_->responder().Refuse(from, request, wire::Outcome::kOtherBoot, boot);
+      RandomKey(env.entropy, PurposeId("replica.boot"), env.self.value()) | 1);
+  if (!wire::IsRead(request.command.kind) && request.boot_id != boot) {
+    if (request.boot_id != 0) WR_MARK(kRequestOfAnotherBoot);
+    driver_->responder().Refuse(from, request, wire::Outcome::kWrongBootId,
+                                boot);
     return false;
   }
-  if (parts_.recent.InsertIfNew(request)) return true;
+  if (parts_.recent_requests.InsertIfNew(request)) return true;
   // This is a duplicate. The first copy is being executed or was answered, so
   // send no response.
   WR_MARK(kRequestDoubled);
@@ -423,7 +429,7 @@ bool Replica::ReadNow(Slice key, StoredValue* found) {
   }
   const replication::Status& status = parts_.replicator->status();
   const bool alone = status.role == replication::Role::kLeader &&
-                     status.settled && status.voters.size() == 1 &&
+                     status.membership_settled && status.voters.size() == 1 &&
                      status.voters.front() == parts_.options.replication.self;
   // Until an entry of its term has committed, a leader does not know which
   // entries are committed.
@@ -466,7 +472,7 @@ bool Replica::LacksSpace(const wire::Command& command) {
     return false;
   // The directory is small, and a shard cannot move without writes to it.
   const bool may =
-      MayUseReserve(command) || parts_.options.group == kClusterGroup;
+      MayUseReservedSpace(command) || parts_.options.group == kClusterGroup;
   return !may || free_bytes_ < reserve / 4;
 }
 
@@ -495,9 +501,9 @@ bool Replica::WithinLimits(const wire::ClientRequest& request) const {
   const ReplicaLimits& limits = parts_.options.limits;
   std::size_t value_bytes = limits.value_bytes;
   // A shard moves in parts. The last record of a part may end beyond
-  // kPartBytes, so allow extra space.
+  // kImportPartBytes, so allow extra space.
   if (request.command.kind == wire::OpKind::kShard) {
-    value_bytes += 2 * shard::kPartBytes;
+    value_bytes += 2 * shard::kImportPartBytes;
   }
   return request.command.key.size() <= limits.key_bytes &&
          request.command.value.size() <= value_bytes;
@@ -507,12 +513,12 @@ bool Replica::WithinLimits(const wire::ClientRequest& request) const {
 
 Slice Replica::ChangeMembers(replication::ChangeMembers change) {
   driver_->Step(std::move(change));
-  return parts_.replicator->status().refused;
+  return parts_.replicator->status().refusal_reason;
 }
 
 Slice Replica::TransferLeadership(NodeId to) {
   driver_->Step(replication::TransferLeadership{.to = to});
-  return parts_.replicator->status().refused;
+  return parts_.replicator->status().refusal_reason;
 }
 
 bool Replica::Appoint(NodeId primary, std::vector<NodeId> in_sync) {
@@ -521,9 +527,9 @@ bool Replica::Appoint(NodeId primary, std::vector<NodeId> in_sync) {
 }
 
 Slice Replica::Promote() {
-  driver_->Step(
-      replication::ConfigChanged{.view = {}, .lease_until = 0, .manual = true});
-  return parts_.replicator->status().refused;
+  driver_->Step(replication::ConfigChanged{
+      .view = {}, .lease_until = 0, .is_manual_promotion = true});
+  return parts_.replicator->status().refusal_reason;
 }
 
 void Replica::KeepTombstonesFor(Nanos time) {
@@ -543,7 +549,7 @@ LogPosition Replica::applied() const {
 BusyTimes Replica::busy_times() const {
   if (parts_.merge_applier != nullptr) {
     return {parts_.merge_applier->read_time(),
-            parts_.merge_applier->lookup_time() + engine_stats().stalled};
+            parts_.merge_applier->lookup_time() + engine_stats().stall_time};
   }
   if (parts_.applier == nullptr || parts_.reader == nullptr) return {};
   return {parts_.reader->busy_time() / Nanos(options().limits.read_fibers),
@@ -563,8 +569,8 @@ ReplicaView Replica::InspectLog() const {
   view.log_base = parts_.log->base();
   view.log_last = parts_.log->last();
   view.durable = parts_.log->durable();
-  view.log_proven = parts_.log->proven();
-  view.corrupt_entries = &parts_.corrupt;
+  view.log_loss_detectable_upto = parts_.log->loss_detectable_upto();
+  view.corrupt_entries = &parts_.corrupt_entries;
   return view;
 }
 
@@ -577,7 +583,7 @@ ReplicaView Replica::Inspect() const {
     view.applied = parts_.applier->applied();
     view.state_digest = parts_.applier->state_digest();
     view.sessions = parts_.applier->sessions().size();
-    view.snapshot_progress = parts_.snapshot_receiver->progress();
+    view.snapshot_progress = parts_.snapshot_receiver->received_bytes();
   } else {
     view.state_digest = parts_.merge_applier->state_digest();
   }

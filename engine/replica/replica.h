@@ -97,11 +97,11 @@ class Replica {
   const replication::Status* status() const {
     return driver_->started() ? &parts_.replicator->status() : nullptr;
   }
-  bool leads() const {
+  bool is_leader() const {
     return status() != nullptr && status()->role == replication::Role::kLeader;
   }
   // If this number is unchanged, status(), election() and log() are unchanged.
-  std::uint64_t changes() const { return driver_->changes(); }
+  std::uint64_t change_count() const { return driver_->change_count(); }
   const log_store::LogStore& log() const { return *parts_.log; }
   // The same as Inspect().applied.
   LogPosition applied() const;
@@ -127,8 +127,9 @@ class Replica {
                : nullptr;
   }
   // The key ranges of the group. Null in the same cases as transactions().
-  const shard::Ownership* owned() const {
-    return transactions() != nullptr ? &parts_.applier->owned() : nullptr;
+  const shard::Ownership* owned_ranges() const {
+    return transactions() != nullptr ? &parts_.applier->owned_ranges()
+                                     : nullptr;
   }
   // The indexes of the group. Null in the same cases as transactions().
   const IndexState::Indexes* indexes() const {
@@ -157,9 +158,9 @@ class Replica {
   void BuildLogParts();
   void BuildConfigMember();
   // Proposes the deletion of these values.
-  void Expire(const std::vector<ExpiredValue>& values);
+  void ProposeExpiry(const std::vector<ExpiredValue>& values);
   // Proposes the next step of building this index.
-  void BuildIndex(const std::string& name);
+  void ProposeIndexBuildStep(const std::string& name);
   // Proposes an internal command, which clients may not send.
   void ProposeInternal(wire::OpKind kind, std::string value);
   void RunBoot();
@@ -184,10 +185,10 @@ class Replica {
   // Transfers leadership to another voter, whose disk may have space.
   void StepDownForFullDisk();
 
-  Parts parts_;
+  ReplicaComponents parts_;
   ReplicaObserver null_observer_;
   std::unique_ptr<Driver> driver_;
-  bool recovered_ = false;             // also set if recovery failed
+  bool recovery_finished_ = false;     // also set if recovery failed
   std::uint64_t free_bytes_ = 0;       // free disk space at the last check
   Nanos next_space_check_ = 0;         // time of the next check
   std::size_t transfer_attempts_ = 0;  // attempts of StepDownForFullDisk

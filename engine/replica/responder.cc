@@ -14,7 +14,7 @@ using wire::ClientRequest;
 using wire::Outcome;
 
 Ticket Responder::Open(NodeId from, const ClientRequest& request,
-                       const Admission::Admitted& admitted) {
+                       const Admission::AdmittedRequest& admitted) {
   Ticket ticket;
   OpenRequest& open = tickets_.Open(&ticket);
   open.from = from;
@@ -25,24 +25,25 @@ Ticket Responder::Open(NodeId from, const ClientRequest& request,
   open.kind = request.command.kind;
   open.key = request.command.key;
   if (wire::IsRead(open.kind) && open.kind != wire::OpKind::kGet) {
-    open.read = request.command.value;
+    open.encoded_read = request.command.value;
   }
   open.epoch = request.command.epoch;
   open.requested_write_level = request.write_level;
   open.admitted = admitted;
-  open.keys_to_reserve = LockWaiters::KeysOf(request);
+  open.keys_to_reserve = LockWaiters::KeysToReserve(request);
   return ticket;
 }
 
-bool Responder::Join(NodeId from, const ClientRequest& request, Term term) {
+bool Responder::JoinEarlierAttempt(NodeId from, const ClientRequest& request,
+                                   Term term) {
   if (request.attempt <= 1) return false;
   OpenRequest* const first = tickets_.FindIf([&](const OpenRequest& open) {
     return open.seq == request.command.seq &&
            open.client == request.command.client && open.from == from &&
-           open.appended_in == term;
+           open.entry_term == term;
   });
   if (first == nullptr) return false;
-  std::vector<std::uint32_t>& joined = first->joined;
+  std::vector<std::uint32_t>& joined = first->joined_attempts;
   const std::uint32_t last = joined.empty() ? first->attempt : joined.back();
   if (request.attempt <= last) return false;
   joined.push_back(request.attempt);
@@ -59,7 +60,7 @@ void Responder::Respond(Ticket ticket, ClientReply reply) {
   admission_->OnResponded(
       open->admitted,
       reply.outcome == Outcome::kOk || reply.outcome == Outcome::kLocked);
-  const std::vector<std::uint32_t> joined = std::move(open->joined);
+  const std::vector<std::uint32_t> joined = std::move(open->joined_attempts);
   tickets_.Close(ticket);
   Send(to, reply);
   for (const std::uint32_t attempt : joined) {
@@ -71,7 +72,7 @@ void Responder::Respond(Ticket ticket, ClientReply reply) {
 void Responder::Respond(Ticket ticket, Outcome outcome, NodeId hint) {
   ClientReply reply;
   reply.outcome = outcome;
-  reply.hint = hint;
+  reply.leader_hint = hint;
   Respond(ticket, std::move(reply));
 }
 
@@ -82,16 +83,16 @@ void Responder::Refuse(NodeId from, const ClientRequest& request,
   reply.seq = request.command.seq;
   reply.attempt = request.attempt;
   reply.outcome = outcome;
-  reply.boot = boot;
-  reply.hint = hint;
+  reply.boot_id = boot;
+  reply.leader_hint = hint;
   Send(from, reply);
 }
 
 void Responder::FailAll() {
   waiters_.Clear();
-  appended_.clear();
+  unapplied_tickets_.clear();
   while (tickets_.size() > 0) {
-    const Ticket ticket = tickets_.First();
+    const Ticket ticket = tickets_.OldestTicket();
     const bool read = wire::IsRead(tickets_.Find(ticket)->kind);
     Respond(ticket, read ? Outcome::kUnavailable : Outcome::kUnknown);
   }
@@ -105,32 +106,34 @@ void Responder::FailWaitersAfter(LogIndex index) {
 }
 
 void Responder::OnAppended(Ticket ticket, LogPosition at) {
-  if (OpenRequest* open = tickets_.Find(ticket)) open->appended_in = at.term;
+  if (OpenRequest* open = tickets_.Find(ticket)) open->entry_term = at.term;
   const LogIndex index = at.index;
   // If `index` is used again, the log was truncated. Forget the lost entries.
-  while (!appended_.empty() && appended_.back().first >= index) {
-    appended_.pop_back();
+  while (!unapplied_tickets_.empty() &&
+         unapplied_tickets_.back().first >= index) {
+    unapplied_tickets_.pop_back();
   }
-  appended_.emplace_back(index, ticket);
+  unapplied_tickets_.emplace_back(index, ticket);
 }
 
 void Responder::OnExecuted(LogPosition executed, const session::Result& result,
                            std::vector<Reply>* replies) {
   Ticket unclaimed;
-  while (!appended_.empty() && appended_.front().first <= executed.index) {
-    const auto [index, ticket] = appended_.front();
+  while (!unapplied_tickets_.empty() &&
+         unapplied_tickets_.front().first <= executed.index) {
+    const auto [index, ticket] = unapplied_tickets_.front();
     if (index == executed.index) unclaimed = ticket;
-    appended_.pop_front();
+    unapplied_tickets_.pop_front();
   }
   ReplyAfterApply waiter;
   while (waiters_.TakeUpTo(executed.index, &waiter)) {
-    if (waiter.at.index < executed.index) {
+    if (waiter.position.index < executed.index) {
       // A replica snapshot replaced the state at this index, so the result of
       // the entry is not known.
       Respond(waiter.ticket, Outcome::kUnknown);
       continue;
     }
-    if (waiter.at != executed) {
+    if (waiter.position != executed) {
       // An entry of another leader was executed at this index.
       Respond(waiter.ticket, Outcome::kNotLeader);
       continue;
@@ -139,13 +142,13 @@ void Responder::OnExecuted(LogPosition executed, const session::Result& result,
       ++counters_->retries_deduplicated;
     }
     replies->push_back({.ticket = waiter.ticket,
-                        .reply = ReplyOf(result, waiter.delivered),
+                        .reply = ReplyOf(result, waiter.delivered_level),
                         .promise = waiter.promise});
     if (waiter.ticket == unclaimed) unclaimed = Ticket{};
   }
   if (unclaimed == Ticket{}) return;
   if (OpenRequest* open = tickets_.Find(unclaimed)) {
-    open->executed = executed;
+    open->executed_position = executed;
     open->deferred_reply = ReplyOf(result, {});
   }
 }
@@ -154,9 +157,10 @@ ClientReply Responder::TakeDeferredReply(const ReplyAfterApply& waiter) {
   ClientReply reply;
   reply.outcome = Outcome::kUnknown;
   OpenRequest* open = tickets_.Find(waiter.ticket);
-  if (open == nullptr || open->executed != waiter.at) return reply;
+  if (open == nullptr || open->executed_position != waiter.position)
+    return reply;
   reply = std::move(open->deferred_reply);
-  if (reply.outcome == Outcome::kOk) reply.write_level = waiter.delivered;
+  if (reply.outcome == Outcome::kOk) reply.write_level = waiter.delivered_level;
   return reply;
 }
 

@@ -38,23 +38,24 @@ class Responder {
 
   // A request from kNoNode gets no reply.
   replication::Ticket Open(NodeId from, const wire::ClientRequest& request,
-                           const Admission::Admitted& admitted = {});
+                           const Admission::AdmittedRequest& admitted = {});
   // If an earlier attempt of the write `request` waits in the log, with an
   // entry of `term`, lets `request` share its response and returns true.
   // Another entry would only add load: it cannot be executed before the first
   // one.
-  bool Join(NodeId from, const wire::ClientRequest& request, Term term);
+  bool JoinEarlierAttempt(NodeId from, const wire::ClientRequest& request,
+                          Term term);
   OpenRequest* Find(replication::Ticket ticket) {
     return tickets_.Find(ticket);
   }
-  std::size_t open() const { return tickets_.size(); }
-  replication::Ticket oldest() const { return tickets_.First(); }
+  std::size_t open_requests() const { return tickets_.size(); }
+  replication::Ticket oldest_ticket() const { return tickets_.OldestTicket(); }
 
   // Answers and closes the ticket. Does nothing if it was answered before.
   void Respond(replication::Ticket ticket, wire::ClientReply reply);
   void Respond(replication::Ticket ticket, wire::Outcome outcome,
                NodeId hint = kNoNode);
-  // Answers a request that has no ticket. If `outcome` is kOtherBoot, the
+  // Answers a request that has no ticket. If `outcome` is kWrongBootId, the
   // response includes `boot`, the number of this node's current boot.
   void Refuse(NodeId from, const wire::ClientRequest& request,
               wire::Outcome outcome, std::uint32_t boot = 0,
@@ -72,7 +73,7 @@ class Responder {
   void AwaitApply(replication::ReplyAfterApply waiter) {
     waiters_.Add(std::move(waiter));
   }
-  bool Awaited(LogPosition position) const {
+  bool IsAwaited(LogPosition position) const {
     return waiters_.Contains(position);
   }
   // Call when the entry at `executed` has produced `result`. Appends to
@@ -104,7 +105,7 @@ class Responder {
   Tickets tickets_;
   ApplyWaiters waiters_;
   // The tickets of the entries that are not executed yet, sorted by index.
-  FlatQueue<std::pair<LogIndex, replication::Ticket>> appended_;
+  FlatQueue<std::pair<LogIndex, replication::Ticket>> unapplied_tickets_;
   std::string body_;
 };
 

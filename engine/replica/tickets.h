@@ -23,25 +23,27 @@ struct OpenRequest {
   RequestSeq seq;
   OpId op;
   std::uint32_t attempt = 0;
-  // Later attempts that get the same response (Answers::Join), ascending.
-  std::vector<std::uint32_t> joined;
-  Term appended_in;  // the term of its log entry; 0 if it has none
+  // Later attempts that get the same response (Responder::JoinEarlierAttempt),
+  // ascending.
+  std::vector<std::uint32_t> joined_attempts;
+  Term entry_term;  // the term of its log entry; 0 if it has none
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;
-  std::string read;  // kRead, kQuery, kMeasure: the encoded request
-  ShardEpoch epoch;  // epoch of the client's shard table
+  std::string encoded_read;  // kRead, kQuery, kMeasure: the encoded request
+  ShardEpoch epoch;          // epoch of the client's shard table
   wire::WriteLevel requested_write_level;
-  Admission::Admitted admitted;
+  Admission::AdmittedRequest admitted;
   // The keys to reserve for the request if it meets a lock (lock_waiters.h).
   std::vector<std::string> keys_to_reserve;
   // Reads: the level that the reply claims, and whether the model must confirm
   // the read before the reply is sent.
-  wire::ReadLevel delivered;
-  bool confirm = false;
+  wire::ReadLevel delivered_read_level;
+  bool needs_confirmation = false;
   // A reply that may not be sent yet. For a read, the model must still confirm
-  // it. For a write, the entry at `executed` must still reach more replicas.
+  // it. For a write, the entry at `executed_position` must still reach more
+  // replicas.
   wire::ClientReply deferred_reply;
-  LogPosition executed;
+  LogPosition executed_position;
 };
 
 class Tickets {
@@ -68,7 +70,7 @@ class Tickets {
   void Close(replication::Ticket ticket) { open_.erase(ticket); }
   std::size_t size() const { return open_.size(); }
   // The oldest open ticket; 0 if there is none.
-  replication::Ticket First() const {
+  replication::Ticket OldestTicket() const {
     return open_.empty() ? replication::Ticket{} : open_.begin()->first;
   }
 
@@ -83,7 +85,7 @@ class ApplyWaiters {
   void Add(replication::ReplyAfterApply waiter) {
     auto place = waiting_.end();
     while (place != waiting_.begin() &&
-           std::prev(place)->at.index > waiter.at.index) {
+           std::prev(place)->position.index > waiter.position.index) {
       --place;
     }
     waiting_.insert(place, std::move(waiter));
@@ -91,7 +93,8 @@ class ApplyWaiters {
   // Takes the first reply that waits for an index up to `index`. False if there
   // is none.
   bool TakeUpTo(LogIndex index, replication::ReplyAfterApply* waiter) {
-    if (waiting_.empty() || waiting_.front().at.index > index) return false;
+    if (waiting_.empty() || waiting_.front().position.index > index)
+      return false;
     *waiter = std::move(waiting_.front());
     waiting_.pop_front();
     return true;
@@ -99,14 +102,15 @@ class ApplyWaiters {
   // Takes the last reply that waits for an index after `index`. False if there
   // is none.
   bool TakeAfter(LogIndex index, replication::ReplyAfterApply* waiter) {
-    if (waiting_.empty() || waiting_.back().at.index <= index) return false;
+    if (waiting_.empty() || waiting_.back().position.index <= index)
+      return false;
     *waiter = std::move(waiting_.back());
     waiting_.pop_back();
     return true;
   }
   bool Contains(LogPosition position) const {
     for (const replication::ReplyAfterApply& waiter : waiting_) {
-      if (waiter.at == position) return true;
+      if (waiter.position == position) return true;
     }
     return false;
   }

@@ -34,7 +34,7 @@ void Upgrader::Arm(Nanos pause) {
 
 void Upgrader::OnTimer(std::uint64_t) {
   armed_ = false;
-  if (applier_->format() >= options_.newest_format || !Leads()) return;
+  if (applier_->format() >= options_.newest_format || !IsLeader()) return;
   armed_ = WR_PLANTED(kUpgraderAsksOnce);
   if (!armed_) Arm(kFormatPollInterval);
   peer_formats_.clear();
@@ -53,7 +53,7 @@ void Upgrader::Send(NodeId to, bool question) {
 
 bool Upgrader::MayJoin(NodeId node) {
   if (options_.newest_format == options_.initial_format ||
-      upgraded_.contains(node)) {
+      upgraded_nodes_.contains(node)) {
     return true;
   }
   Send(node, /*question=*/true);
@@ -71,14 +71,14 @@ bool Upgrader::OnMessage(NodeId from, Slice body) {
   } else {
     peer_formats_[from] =
         Format(std::min<std::uint64_t>(format, kNewestFormat));
-    if (format >= options_.newest_format) upgraded_.insert(from);
+    if (format >= options_.newest_format) upgraded_nodes_.insert(from);
     MaybeProposeFormat();
   }
   return true;
 }
 
 void Upgrader::MaybeProposeFormat() {
-  if (!Leads()) return;
+  if (!IsLeader()) return;
   Format common = options_.newest_format;
   const std::vector<NodeId> others = OtherMembers();
   const bool majority = 2 * peer_formats_.size() >= others.size();

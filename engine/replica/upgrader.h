@@ -46,7 +46,7 @@ class Upgrader final : private env::TimerTarget {
 
   // Call after the role has changed, and after an entry was executed.
   void MaybeSchedule() {
-    if (applier_->format() < options_.newest_format && !armed_ && Leads()) {
+    if (applier_->format() < options_.newest_format && !armed_ && IsLeader()) {
       Arm(0);
     }
   }
@@ -59,7 +59,7 @@ class Upgrader final : private env::TimerTarget {
   bool OnMessage(NodeId from, Slice body);
 
  private:
-  bool Leads() const {
+  bool IsLeader() const {
     return replicator_->status().role == replication::Role::kLeader;
   }
   // Starts the timer that sends the next requests after `pause`.
@@ -80,7 +80,7 @@ class Upgrader final : private env::TimerTarget {
   // The responses to the last request.
   std::map<NodeId, Format> peer_formats_;
   // The nodes that have ever answered with this replica's newest format.
-  std::set<NodeId> upgraded_;
+  std::set<NodeId> upgraded_nodes_;
 };
 
 }  // namespace wringer::replica

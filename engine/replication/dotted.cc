@@ -34,7 +34,7 @@ struct Part {
   auto name() const { return std::tie(dot, place); }
 };
 
-bool ByName(const Part& x, const Part& y) { return x.name() < y.name(); }
+bool PartIdLess(const Part& x, const Part& y) { return x.name() < y.name(); }
 
 struct Dots {
   std::map<NodeId, std::uint64_t> seen;  // newest time, by node
@@ -51,20 +51,20 @@ struct Dots {
   }
   // REQUIRES: the parts are sorted.
   bool Has(const Part& part) const {
-    return std::binary_search(parts.begin(), parts.end(), part, ByName);
+    return std::binary_search(parts.begin(), parts.end(), part, PartIdLess);
   }
-  void Sort() { std::sort(parts.begin(), parts.end(), ByName); }
+  void Sort() { std::sort(parts.begin(), parts.end(), PartIdLess); }
 };
 
 // True if the only part is an ordinary value (kRegister) with this `version`.
-// Such a part is not encoded, because the fields of Versioned describe it.
-bool IsPlain(const Version& version, const Dots& dots) {
+// Such a part is not encoded, because the fields of VersionedValue describe it.
+bool IsSingleRegister(const Version& version, const Dots& dots) {
   return dots.parts.size() == 1 && dots.parts[0].dot == version &&
          dots.parts[0].kind == Kind::kRegister;
 }
 
 std::string Encode(const Version& version, const Dots& dots) {
-  const bool plain = IsPlain(version, dots);
+  const bool plain = IsSingleRegister(version, dots);
   std::string bytes;
   Writer w(&bytes);
   w.Varint(dots.seen.size());
@@ -88,19 +88,19 @@ std::string Encode(const Version& version, const Dots& dots) {
 }
 
 // Corrupt bytes cannot get here: disks and messages have checksums.
-Dots Decode(const Versioned& value) {
+Dots Decode(const VersionedValue& value) {
   Dots dots;
   Reader r(value.dots);
   for (std::size_t n = value.dots.empty() ? 0 : r.Count(2); n > 0; --n) {
-    const NodeId node = r.As<NodeId>();
+    const NodeId node = r.ReadId<NodeId>();
     dots.seen[node] = r.Varint();
   }
   const bool plain = value.dots.empty() || r.Bool();
   while (!plain && r.ok() && !r.done()) {
     Part& part = dots.parts.emplace_back();
     part.dot.time = r.Varint();
-    part.dot.node = r.As<NodeId>();
-    part.dot.op = r.As<OpId>();
+    part.dot.node = r.ReadId<NodeId>();
+    part.dot.op = r.ReadId<OpId>();
     part.place = r.Varint();
     part.kind = static_cast<Kind>(r.U8());
     part.tombstone = r.Bool();
@@ -117,15 +117,15 @@ Dots Decode(const Versioned& value) {
 }
 
 // Returns an unsigned number, so that sums wrap around.
-std::uint64_t NumberOf(const std::string& text) {
+std::uint64_t ParseCounter(const std::string& text) {
   std::int64_t value = 0;
   return absl::SimpleAtoi(text, &value) ? static_cast<std::uint64_t>(value) : 0;
 }
-std::string TextOf(std::uint64_t number) {
+std::string FormatCounter(std::uint64_t number) {
   return absl::StrCat(static_cast<std::int64_t>(number));
 }
 
-// True only for text in the exact form that SetOf() produces. Other text in
+// True only for text in the exact form that FormatSet() produces. Other text in
 // braces, such as most JSON, would be changed if it were stored as a set.
 bool IsSet(absl::string_view value) {
   if (!absl::ConsumePrefix(&value, "{") || !absl::ConsumeSuffix(&value, "}")) {
@@ -150,16 +150,16 @@ Kind KindOf(const std::string& value) {
   return IsSet(value) ? Kind::kSet : Kind::kRegister;
 }
 
-std::string SetOf(const std::set<std::string>& elements) {
+std::string FormatSet(const std::set<std::string>& elements) {
   return absl::StrCat("{", absl::StrJoin(elements, ","), "}");
 }
-std::set<std::string> ElementsOf(const std::string& value) {
+std::set<std::string> ParseSet(const std::string& value) {
   return absl::StrSplit(absl::string_view(value).substr(1, value.size() - 2),
                         ',', absl::SkipEmpty());
 }
 
 // Computes the value that readers see: sets `out->tombstone` and `out->value`.
-void ComputeVisibleValue(const Dots& dots, Versioned* out) {
+void ComputeVisibleValue(const Dots& dots, VersionedValue* out) {
   const Part* newest = nullptr;
   std::uint64_t sum = 0;
   std::set<std::string> elements;
@@ -169,7 +169,7 @@ void ComputeVisibleValue(const Dots& dots, Versioned* out) {
         newest->kind == Kind::kRegister) {
       newest = &part;
     }
-    if (part.kind == Kind::kCounter) sum += NumberOf(part.value);
+    if (part.kind == Kind::kCounter) sum += ParseCounter(part.value);
     if (part.kind == Kind::kSet) elements.insert(part.value);
   }
   // A value without parts (`newest` is null) is an empty set.
@@ -179,39 +179,39 @@ void ComputeVisibleValue(const Dots& dots, Versioned* out) {
       out->value = newest->value;
       break;
     case Kind::kCounter:
-      out->value = TextOf(sum);
+      out->value = FormatCounter(sum);
       break;
     case Kind::kSet:
-      out->value = SetOf(elements);
+      out->value = FormatSet(elements);
       break;
   }
 }
 
-Versioned MakeVersioned(const Version& version, const Dots& dots) {
-  Versioned value;
+VersionedValue MakeVersioned(const Version& version, const Dots& dots) {
+  VersionedValue value;
   value.version = version;
   ComputeVisibleValue(dots, &value);
   value.dots = Encode(version, dots);
   return value;
 }
 
-void WriteCounter(const Versioned& next, Dots* dots) {
+void WriteCounter(const VersionedValue& next, Dots* dots) {
   std::uint64_t sum = 0;
   std::uint64_t own = 0;
   for (const Part& part : dots->parts) {
-    sum += NumberOf(part.value);
-    if (part.dot.node == next.version.node) own += NumberOf(part.value);
+    sum += ParseCounter(part.value);
+    if (part.dot.node == next.version.node) own += ParseCounter(part.value);
   }
   std::erase_if(dots->parts, [&](const Part& part) {
     return part.dot.node == next.version.node;
   });
-  const std::uint64_t added = NumberOf(next.value) - sum;
+  const std::uint64_t added = ParseCounter(next.value) - sum;
   dots->parts.push_back(
-      {next.version, 0, Kind::kCounter, false, TextOf(own + added)});
+      {next.version, 0, Kind::kCounter, false, FormatCounter(own + added)});
 }
 
-void WriteSet(const Versioned& next, Dots* dots) {
-  std::set<std::string> added = ElementsOf(next.value);
+void WriteSet(const VersionedValue& next, Dots* dots) {
+  std::set<std::string> added = ParseSet(next.value);
   // An element keeps the parts of all its insertions: a concurrent removal may
   // have seen only some of them.
   std::erase_if(dots->parts,
@@ -225,8 +225,8 @@ void WriteSet(const Versioned& next, Dots* dots) {
 
 }  // namespace
 
-Versioned ApplyWrite(const std::optional<Versioned>& held, Versioned next,
-                     bool typed) {
+VersionedValue ApplyWrite(const std::optional<VersionedValue>& held,
+                          VersionedValue next, bool typed) {
   WR_CHECK(next.dots.empty());
   Dots dots;
   if (held) dots = Decode(*held);
@@ -271,9 +271,9 @@ std::optional<txn::Op> ParseCrdtChange(Slice batch) {
   return std::move(op);
 }
 
-std::optional<std::string> ApplyCrdtChange(const std::optional<Versioned>& held,
-                                           const txn::Op& change,
-                                           txn::OpResult* result) {
+std::optional<std::string> ApplyCrdtChange(
+    const std::optional<VersionedValue>& held, const txn::Op& change,
+    txn::OpResult* result) {
   using ResultStatus = txn::OpResult::Status;
   const bool found = held.has_value() && !held->tombstone;
   result->found = found;
@@ -295,17 +295,18 @@ std::optional<std::string> ApplyCrdtChange(const std::optional<Versioned>& held,
     return {};
   }
   std::set<std::string> elements;
-  if (found) elements = ElementsOf(held->value);
+  if (found) elements = ParseSet(held->value);
   const bool inserts = change.kind == txn::Op::Kind::kSetFields;
   for (const txn::Field& field : change.fields) {
     const bool changed = inserts ? elements.insert(field.name).second
                                  : elements.erase(field.name) > 0;
     if (changed) ++result->number;
   }
-  return SetOf(elements);
+  return FormatSet(elements);
 }
 
-Versioned Join(const Versioned& a, const Versioned& b) {
+VersionedValue MergeVersioned(const VersionedValue& a,
+                              const VersionedValue& b) {
   if (a == b) return a;
   if (WR_MUTANT(kDotsKeepNewest)) return a.version < b.version ? b : a;
   Dots left = Decode(a);
@@ -337,7 +338,7 @@ Versioned Join(const Versioned& a, const Versioned& b) {
   return MakeVersioned(std::max(a.version, b.version), joined);
 }
 
-std::vector<std::string> SiblingValues(const Versioned& value) {
+std::vector<std::string> SiblingValues(const VersionedValue& value) {
   std::vector<std::string> others;
   if (value.dots.empty()) return others;
   const Dots dots = Decode(value);
@@ -352,14 +353,14 @@ std::vector<std::string> SiblingValues(const Versioned& value) {
       if (part.kind == kind) of_kind.parts.push_back(part);
     }
     if (of_kind.parts.empty()) continue;
-    Versioned shown;
+    VersionedValue shown;
     ComputeVisibleValue(of_kind, &shown);
     if (shown.value != value.value) others.push_back(shown.value);
   }
   return others;
 }
 
-std::vector<Version> RegisterVersions(const Versioned& value) {
+std::vector<Version> RegisterVersions(const VersionedValue& value) {
   std::vector<Version> versions;
   for (const Part& part : Decode(value).parts) {
     if (part.kind == Kind::kRegister) versions.push_back(part.dot);
@@ -367,7 +368,7 @@ std::vector<Version> RegisterVersions(const Versioned& value) {
   return versions;
 }
 
-std::map<NodeId, std::uint64_t> VersionVectorOf(const Versioned& value) {
+std::map<NodeId, std::uint64_t> VersionVectorOf(const VersionedValue& value) {
   return Decode(value).seen;
 }
 

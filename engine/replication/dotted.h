@@ -4,10 +4,10 @@
 // them (Bieniusa et al.: An Optimized Conflict-free Replicated Set, 2012).
 //
 // A value consists of parts. Each part has the version of the write that added
-// it (its dot). `Versioned::dots` stores the parts, and the newest version seen
-// from each node. When two copies are merged, a part that one copy lacks is
-// kept only if that copy has never seen it. A copy that has seen the part and
-// lacks it has removed it by a write.
+// it (its dot). `VersionedValue::dots` stores the parts, and the newest version
+// seen from each node. When two copies are merged, a part that one copy lacks
+// is kept only if that copy has never seen it. A copy that has seen the part
+// and lacks it has removed it by a write.
 //
 //   register  an ordinary value: one part for each concurrent write; a later
 //             write replaces all parts
@@ -39,8 +39,8 @@ namespace wringer::replication {
 // Writes `next` over `held` and returns the result. `next` must have a new
 // version. With `typed`, integers of up to 18 characters are counters, and
 // "{a,b}" is a set if its elements are ascending, different and not empty.
-Versioned ApplyWrite(const std::optional<Versioned>& held, Versioned next,
-                     bool typed);
+VersionedValue ApplyWrite(const std::optional<VersionedValue>& held,
+                          VersionedValue next, bool typed);
 
 bool IsCounterOrSet(const std::string& value);
 
@@ -53,24 +53,24 @@ std::optional<txn::Op> ParseCrdtChange(Slice batch);
 
 // Applies `change` to `held` and returns the whole value, for ApplyWrite.
 // Returns nullopt if the change fails; then `result->status` has the reason.
-std::optional<std::string> ApplyCrdtChange(const std::optional<Versioned>& held,
-                                           const txn::Op& change,
-                                           txn::OpResult* result);
+std::optional<std::string> ApplyCrdtChange(
+    const std::optional<VersionedValue>& held, const txn::Op& change,
+    txn::OpResult* result);
 
 // Merges two copies of a value. The order does not matter, and merging the same
 // copy again changes nothing.
-Versioned Join(const Versioned& a, const Versioned& b);
+VersionedValue MergeVersioned(const VersionedValue& a, const VersionedValue& b);
 
 // The values that are concurrent with the visible value: the registers, newest
 // first, then a counter and a set. Deletions are left out.
-std::vector<std::string> SiblingValues(const Versioned& value);
+std::vector<std::string> SiblingValues(const VersionedValue& value);
 
 // The versions of all register parts of `value`, deletions included.
-std::vector<Version> RegisterVersions(const Versioned& value);
+std::vector<Version> RegisterVersions(const VersionedValue& value);
 
 // For each node, the time of its newest write that `value` has seen. Each older
 // write of that node is either a part of the value or was overwritten.
-std::map<NodeId, std::uint64_t> VersionVectorOf(const Versioned& value);
+std::map<NodeId, std::uint64_t> VersionVectorOf(const VersionedValue& value);
 
 }  // namespace wringer::replication
 

@@ -25,8 +25,8 @@ void EncodePosition(LogPosition position, Writer& w) {
 
 LogPosition DecodePosition(Reader& r) {
   LogPosition position;
-  position.term = r.As<Term>();
-  position.index = r.As<LogIndex>();
+  position.term = r.ReadId<Term>();
+  position.index = r.ReadId<LogIndex>();
   if (position.index.value() > kMaxIndex) r.Fail();
   return position;
 }
@@ -48,7 +48,7 @@ void EncodeEntries(const LogView& log, LogIndex from, LogIndex to, Writer& w) {
 std::vector<LogEntry> DecodeEntries(Reader& r, LogPosition prev) {
   std::vector<LogEntry> entries(r.Count(kMinEntryBytes));
   for (LogEntry& entry : entries) {
-    entry.term = r.As<Term>();
+    entry.term = r.ReadId<Term>();
     entry.index = prev.index.next();
     const std::uint8_t kind = r.U8();
     if (kind > static_cast<std::uint8_t>(EntryKind::kConfig)) r.Fail();

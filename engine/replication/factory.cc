@@ -28,10 +28,10 @@ constexpr Model kModels[] = {
      primary_backup::PrimaryBackupCapabilities},
     {"quorum", Make<quorum::QuorumReplicator>, quorum::QuorumCapabilities},
     {"raft", Make<raft::Raft>, raft::RaftCapabilities},
-    {"single", Make<single::Single>, single::SingleCapabilities},
+    {"single", Make<single::SingleNodeReplicator>, single::SingleCapabilities},
 };
 
-absl::StatusOr<const Model*> Find(const std::string& name) {
+absl::StatusOr<const Model*> FindModel(const std::string& name) {
   for (const Model& model : kModels) {
     if (name == model.name) return &model;
   }
@@ -61,7 +61,7 @@ absl::Status Validate(const ReplicationOptions& options) {
 
 absl::StatusOr<std::unique_ptr<Replicator>> NewReplicator(
     const ReplicationOptions& options) {
-  const absl::StatusOr<const Model*> model = Find(options.model);
+  const absl::StatusOr<const Model*> model = FindModel(options.model);
   if (!model.ok()) return model.status();
   if (absl::Status s = Validate(options); !s.ok()) return s;
   return (*model)->make(options);
@@ -69,7 +69,7 @@ absl::StatusOr<std::unique_ptr<Replicator>> NewReplicator(
 
 absl::StatusOr<Capabilities> ModelCapabilities(
     const ReplicationOptions& options) {
-  const absl::StatusOr<const Model*> model = Find(options.model);
+  const absl::StatusOr<const Model*> model = FindModel(options.model);
   if (!model.ok()) return model.status();
   return (*model)->capabilities(options);
 }

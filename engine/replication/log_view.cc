@@ -10,7 +10,7 @@ namespace wringer::replication {
 void LogView::Reset(const RecoveredLog& log) {
   base_ = log.base;
   last_ = log.base;
-  runs_.clear();
+  term_runs_.clear();
   cache_.clear();
   for (const LogEntry& entry : log.entries) Append(entry);
 }
@@ -18,17 +18,17 @@ void LogView::Reset(const RecoveredLog& log) {
 Term LogView::TermAt(LogIndex index) const {
   if (index == base_.index) return base_.term;
   if (index < base_.index || index > last_.index) return Term{0};
-  if (index >= runs_.back().first) return last_.term;  // the common case
+  if (index >= term_runs_.back().first) return last_.term;  // the common case
   const auto after = std::upper_bound(
-      runs_.begin(), runs_.end(), index,
-      [](LogIndex i, const Run& run) { return i < run.first; });
-  WR_CHECK(after != runs_.begin());
+      term_runs_.begin(), term_runs_.end(), index,
+      [](LogIndex i, const TermRun& run) { return i < run.first; });
+  WR_CHECK(after != term_runs_.begin());
   return std::prev(after)->term;
 }
 
 LogPosition LogView::LastAtOrBelow(Term term, LogIndex index) const {
   LogIndex at = std::min(index, last_.index);
-  for (auto run = runs_.rbegin(); run != runs_.rend(); ++run) {
+  for (auto run = term_runs_.rbegin(); run != term_runs_.rend(); ++run) {
     if (run->first > at) continue;
     if (run->term <= term) return {run->term, at};
     at = run->first.prev();
@@ -39,12 +39,12 @@ LogPosition LogView::LastAtOrBelow(Term term, LogIndex index) const {
 void LogView::Append(LogEntry entry) {
   WR_CHECK(entry.index == last_.index.next());
   WR_CHECK(entry.term >= last_.term);
-  if (runs_.empty() || runs_.back().term != entry.term) {
-    runs_.push_back({entry.index, entry.term});
+  if (term_runs_.empty() || term_runs_.back().term != entry.term) {
+    term_runs_.push_back({entry.index, entry.term});
   }
   last_ = entry.position();
   cache_.push_back(std::move(entry));
-  if (cache_.size() <= cached_entries_) return;
+  if (cache_.size() <= max_cached_entries_) return;
   cache_.pop_front();
   PrefetchOldest(cache_);
 }
@@ -53,7 +53,8 @@ void LogView::TruncateAfter(LogIndex after) {
   WR_CHECK(after >= base_.index);
   WR_CHECK(after <= last_.index);
   const Term term = TermAt(after);
-  while (!runs_.empty() && runs_.back().first > after) runs_.pop_back();
+  while (!term_runs_.empty() && term_runs_.back().first > after)
+    term_runs_.pop_back();
   while (!cache_.empty() && cache_.back().index > after) cache_.pop_back();
   last_ = {term, after};
 }
@@ -61,7 +62,7 @@ void LogView::TruncateAfter(LogIndex after) {
 void LogView::DropPrefix(LogPosition upto) {
   if (upto.index <= base_.index) return;
   if (upto.index >= last_.index) {
-    runs_.clear();
+    term_runs_.clear();
     cache_.clear();
     base_ = upto;
     last_ = upto;
@@ -72,15 +73,15 @@ void LogView::DropPrefix(LogPosition upto) {
     cache_.pop_front();
   }
   const auto keep = std::find_if(
-      runs_.begin(), runs_.end(),
-      [&](const Run& run) { return run.first > upto.index.next(); });
-  runs_.erase(runs_.begin(), keep);
-  runs_.insert(runs_.begin(), Run{upto.index.next(), next_term});
+      term_runs_.begin(), term_runs_.end(),
+      [&](const TermRun& run) { return run.first > upto.index.next(); });
+  term_runs_.erase(term_runs_.begin(), keep);
+  term_runs_.insert(term_runs_.begin(), TermRun{upto.index.next(), next_term});
   base_ = upto;
 }
 
 const LogEntry& LogView::At(LogIndex index) const {
-  WR_CHECK(Cached(index));
+  WR_CHECK(IsCachedFrom(index));
   WR_CHECK(index <= last_.index);
   return cache_[index - first_cached()];
 }

@@ -1,9 +1,10 @@
 // The part of the log that a model keeps in memory: the terms of all entries,
 // and the payloads of the newest ones.
 //
-// Consecutive entries with the same term are stored as one Run (first index,
-// term). So LastAtOrBelow can skip whole terms when it looks for the point up
-// to which two logs agree. Older payloads are requested with Ready::fetches.
+// Consecutive entries with the same term are stored as one TermRun (first
+// index, term). So LastAtOrBelow can skip whole terms when it looks for the
+// point up to which two logs agree. Older payloads are requested with
+// Ready::fetches.
 #ifndef WR_ENGINE_REPLICATION_LOG_VIEW_H_
 #define WR_ENGINE_REPLICATION_LOG_VIEW_H_
 
@@ -20,7 +21,7 @@ class LogView {
  public:
   // Keeps the payloads of about `cached_entries` entries.
   explicit LogView(std::size_t cached_entries = 4096)
-      : cached_entries_(cached_entries) {}
+      : max_cached_entries_(cached_entries) {}
 
   void Reset(const RecoveredLog& log);
 
@@ -34,7 +35,7 @@ class LogView {
   // Term at `index`; 0 outside [base, last].
   Term TermAt(LogIndex index) const;
   // True if the log contains exactly this entry, or `position` is the base.
-  bool Holds(LogPosition position) const {
+  bool Contains(LogPosition position) const {
     return position.index >= base_.index && position.index <= last_.index &&
            TermAt(position.index) == position.term;
   }
@@ -52,7 +53,7 @@ class LogView {
   void DropPrefix(LogPosition upto);
 
   // Whether the payloads of [from, last] are in memory.
-  bool Cached(LogIndex from) const { return from >= first_cached(); }
+  bool IsCachedFrom(LogIndex from) const { return from >= first_cached(); }
   // REQUIRES: Cached(index) and index <= last().index.
   const LogEntry& At(LogIndex index) const;
   // The last index of a batch that starts at `from`: at least one entry, about
@@ -62,7 +63,7 @@ class LogView {
                     std::size_t max_entries) const;
 
  private:
-  struct Run {
+  struct TermRun {
     LogIndex first;
     Term term;
   };
@@ -70,10 +71,10 @@ class LogView {
     return LogIndex(last_.index.value() + 1 - cache_.size());
   }
 
-  std::size_t cached_entries_;
+  std::size_t max_cached_entries_;
   LogPosition base_;
   LogPosition last_;
-  std::vector<Run> runs_;  // cover (base, last], ascending
+  std::vector<TermRun> term_runs_;  // cover (base, last], ascending
   std::deque<LogEntry> cache_;
 };
 

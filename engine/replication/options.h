@@ -124,11 +124,11 @@ struct RaftOptions {
 };
 
 enum class VersionScheme : std::uint8_t {
-  kLww,  // hybrid logical clock of the coordinator, last writer wins
+  kLastWriterWins,  // hybrid logical clock of the coordinator, last writer wins
   kAbd,  // read a quorum's greatest version, then write a greater one
   // The next two detect concurrent writes (dotted.h).
-  kKeep,   // concurrent values are kept for the client
-  kMerge,  // concurrent changes of counters and sets are merged
+  kKeepSiblings,  // concurrent values are kept for the client
+  kMergeCrdts,    // concurrent changes of counters and sets are merged
 };
 // The owners that `w` and `r` count.
 enum class QuorumScope : std::uint8_t {
@@ -148,7 +148,7 @@ struct QuorumOptions {
   std::uint32_t w = 2;
   std::uint32_t r = 2;
   QuorumScope scope = QuorumScope::kAll;
-  VersionScheme versions = VersionScheme::kLww;
+  VersionScheme versions = VersionScheme::kLastWriterWins;
   RepairRule repair = RepairRule::kAsync;
   bool hints = true;    // keep writes for owners that do not respond
   bool sloppy = false;  // hints count toward w
@@ -178,7 +178,7 @@ struct ReplicationOptions {
   // kOs (in the page cache). A reply may not claim a higher write level.
   wire::WriteLevelKind durable_level = wire::WriteLevelKind::kLocal;
   // The members in the region of `self`, ascending. Empty: only `self`.
-  std::vector<NodeId> region{};
+  std::vector<NodeId> region_members{};
   PrimaryBackupOptions primary_backup;
   RaftOptions raft;
   QuorumOptions quorum;

@@ -9,10 +9,10 @@ void Ready::Clear() {
   merges.clear();
   sends.clear();
   replies.clear();
-  after_apply.clear();
+  replies_after_apply.clear();
   commit = LogIndex{};
   reads.clear();
-  verdicts.clear();
+  read_confirmations.clear();
   timers.clear();
   fetches.clear();
   store_reads.clear();
@@ -28,8 +28,8 @@ bool Ready::empty() const {
                             meta.has_value() || !merges.empty();
   if (durable_part) return false;
   const bool answers = !sends.empty() || !replies.empty() ||
-                       !after_apply.empty() || !reads.empty() ||
-                       !verdicts.empty();
+                       !replies_after_apply.empty() || !reads.empty() ||
+                       !read_confirmations.empty();
   if (answers || commit.value() != 0) return false;
   const bool requests = !timers.empty() || !fetches.empty() ||
                         !store_reads.empty() || !store_scans.empty() ||

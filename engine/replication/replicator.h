@@ -38,7 +38,7 @@
 namespace wringer::replication {
 
 // Both clocks of the node at the time of an input.
-struct Now {
+struct ClockReadings {
   Nanos monotonic = 0;
   Nanos wall = 0;
 };
@@ -46,7 +46,7 @@ struct Now {
 // Identifies a client request at this node until it is answered.
 using Ticket = StrongInt<struct TicketTag>;
 // Identifies a merge, store read or scan until it is answered.
-using StoreOp = StrongInt<struct StoreOpTag>;
+using StoreOpId = StrongInt<struct StoreOpTag>;
 
 // ---- Versioned values (leaderless models) -----------------------------------
 
@@ -58,15 +58,15 @@ struct Version {
   auto operator<=>(const Version&) const = default;
 };
 
-struct Versioned {
+struct VersionedValue {
   Version version;
   bool tombstone = false;
   std::string value;
   // Set if concurrent writes are kept. Says which writes the value replaces
   // (an encoded "dotted version vector", see dotted.h).
   std::string dots{};
-  std::int64_t expires = 0;  // expiry time, in ms since 1970; 0: never
-  bool operator==(const Versioned&) const = default;
+  std::int64_t expires_at_ms = 0;  // expiry time, in ms since 1970; 0: never
+  bool operator==(const VersionedValue&) const = default;
 };
 
 // Where a Merge (see below) stores its value: in the data, or in the hints for
@@ -91,7 +91,7 @@ struct Start {
   // Payload of the last kConfig entry up to `applied`; empty if there was none.
   std::string config{};
   // Leaderless models: the time of the newest version in the store.
-  std::uint64_t newest = 0;
+  std::uint64_t newest_version_time = 0;
   // See ReplicaOptions::known_durable. 0 if `log` itself shows a loss.
   LogIndex known_durable{};
 };
@@ -101,7 +101,8 @@ struct Start {
 // response to a new one. So they start at a random value. The incarnation is
 // not unique enough: it starts again at 1 after a lost disk.
 inline std::uint64_t FirstRequestId(const Start& start) {
-  const bool first = start.incarnation == Incarnation{1} && !start.log.blank;
+  const bool first =
+      start.incarnation == Incarnation{1} && !start.log.promises_unknown;
   return first ? 0 : start.entropy << 32;
 }
 
@@ -141,7 +142,7 @@ struct LogFailed {};  // the log store failed: nothing more becomes durable
 
 // Entries requested with Ready::fetches. There may be fewer than requested, or
 // none if the log no longer has them or cannot read them.
-struct Fetched {
+struct EntriesFetched {
   NodeId peer;  // as in the request
   std::vector<LogEntry> entries;
 };
@@ -151,8 +152,8 @@ struct Applied {
   LogPosition upto;
 };
 
-// The driver has done a Read that has `confirm` set. The model responds with a
-// ReadConfirmation.
+// The driver has done a Read that has `needs_confirmation` set. The model
+// responds with a ReadConfirmation.
 struct ReadDone {
   Ticket ticket;
 };
@@ -169,26 +170,26 @@ struct ConfigChanged {  // granted by the config service
   Nanos lease_until = 0;
   // An operator makes this replica the primary. The other fields are not set,
   // and the replica chooses an epoch itself.
-  bool manual = false;
+  bool is_manual_promotion = false;
 };
 
 // Responses to store operations of leaderless models.
-struct Merged {  // durable under the node's sync policy
-  StoreOp op;
+struct MergeDone {  // durable under the node's sync policy
+  StoreOpId op;
   // The version that the replica holds now: the merged one or a greater one.
   Version winner;
   // False if the disk was full and nothing was stored.
   bool ok = true;
 };
 struct StoreReadDone {
-  StoreOp op;
-  std::optional<Versioned> held;
+  StoreOpId op;
+  std::optional<VersionedValue> stored_value;
   // False if nothing was read: the deadline had passed, or the disk failed.
   bool ok = true;
 };
 struct StoreScanDone {
-  StoreOp op;
-  std::vector<std::pair<std::string, Versioned>> items;
+  StoreOpId op;
+  std::vector<std::pair<std::string, VersionedValue>> items;
   bool more = false;
   bool ok = true;  // false: the disk failed, and there are no items
 };
@@ -196,26 +197,26 @@ struct StoreScanDone {
 // A part of a replica snapshot. `bytes` is opaque to the model.
 struct SnapshotPart {
   NodeId peer;  // the receiver for which it was read
-  LogPosition at;
-  std::string config;  // the model's membership at `at`
+  LogPosition position;
+  std::string config;  // the model's membership at `position`
   std::uint64_t offset = 0;
   std::string bytes;
   bool last = false;
   // The replica no longer holds the snapshot that was asked for. Only `peer` is
   // set then.
-  bool gone = false;
+  bool snapshot_gone = false;
 };
 // A part of an arriving snapshot, except the last one, was stored. The replica
 // now has the first `upto` bytes.
 struct SnapshotStored {
-  LogPosition at;
-  std::uint64_t upto = 0;
+  LogPosition position;
+  std::uint64_t stored_bytes = 0;
 };
 // With `ok`, the snapshot was installed and is now the replica's state. Without
 // `ok`, the replica refused a part or the whole snapshot, for example because
 // its own state is newer.
 struct SnapshotInstalled {
-  LogPosition at;
+  LogPosition position;
   bool ok = false;
 };
 
@@ -224,7 +225,7 @@ struct Checkpointed {
   LogPosition upto;
   // The model must drop the entries up to here, even those that it would keep
   // for lagging replicas, because they take too much of the disk.
-  LogIndex at_least{};
+  LogIndex must_drop_upto{};
 };
 
 // An operator requests a membership change or a leadership transfer.
@@ -237,21 +238,21 @@ struct ChangeMembers {
   std::vector<NodeId> learners;
   // If true, refuse the change if a new voter has not answered the leader yet.
   // Until then it is not known whether its disk is empty.
-  bool responded = false;
+  bool require_voter_response = false;
 };
 struct TransferLeadership {
   NodeId to;  // 0: the most up-to-date node
 };
 
 using InputBody =
-    std::variant<Start, Submit, Receive, Timer, Durable, LogFailed, Fetched,
-                 Applied, ReadDone, PeerChanged, ConfigChanged, Merged,
-                 StoreReadDone, StoreScanDone, SnapshotPart, SnapshotStored,
-                 SnapshotInstalled, Checkpointed, ChangeMembers,
+    std::variant<Start, Submit, Receive, Timer, Durable, LogFailed,
+                 EntriesFetched, Applied, ReadDone, PeerChanged, ConfigChanged,
+                 MergeDone, StoreReadDone, StoreScanDone, SnapshotPart,
+                 SnapshotStored, SnapshotInstalled, Checkpointed, ChangeMembers,
                  TransferLeadership>;
 
 struct Input {
-  Now now;
+  ClockReadings now;
   InputBody body;
 };
 
@@ -265,7 +266,7 @@ struct Promise {
   // and a client gets kUnknown.
   LogPosition log;
   MetaVersion meta;  // 0: no condition
-  StoreOp merge;     // 0: no condition
+  StoreOpId merge;   // 0: no condition
   // Like `log`, but only written to the page cache: it survives a crash of the
   // process, but perhaps not a power loss.
   LogPosition written{};
@@ -280,7 +281,7 @@ struct Send {
   std::string body;
   Promise promise;
   // Further receivers of the same message, after `to` and in this order.
-  absl::InlinedVector<NodeId, 4> also{};
+  absl::InlinedVector<NodeId, 4> extra_receivers{};
   // True if the message is small, shows that this node is alive, and may
   // overtake earlier ones. It then does not wait behind bulk data.
   bool urgent = false;
@@ -293,13 +294,13 @@ struct Reply {
   Promise promise;
 };
 
-// Answers a ticket with the result of executing the entry at `at`. The driver
-// compares term and index. If another entry is executed at that index, it
-// answers kNotLeader, because the entry can never take effect.
+// Answers a ticket with the result of executing the entry at `position`. The
+// driver compares term and index. If another entry is executed at that index,
+// it answers kNotLeader, because the entry can never take effect.
 struct ReplyAfterApply {
   Ticket ticket;
-  LogPosition at;
-  wire::WriteLevel delivered;
+  LogPosition position;
+  wire::WriteLevel delivered_level;
   Promise promise;
 };
 
@@ -307,23 +308,23 @@ struct ReplyAfterApply {
 // `at_least` were executed, and answers.
 struct Read {
   Ticket ticket;
-  LogIndex at_least;
-  wire::ReadLevel delivered;
+  LogIndex read_index;
+  wire::ReadLevel delivered_level;
   // After reading, send ReadDone to the model and wait for its verdict.
-  bool confirm = false;
+  bool needs_confirmation = false;
 };
 
-// The model's decision on a read with `confirm`.
+// The model's decision on a read with `needs_confirmation`.
 struct ReadConfirmation {
   Ticket ticket;
-  bool ok = false;  // false: answer kNotLeader with `hint`
-  NodeId hint;
+  bool ok = false;  // false: answer kNotLeader with `leader_hint`
+  NodeId leader_hint;
 };
 
 struct TimerCommand {
   std::uint8_t id = 0;
   bool armed = false;
-  Nanos after = 0;  // delay, in monotonic time
+  Nanos delay = 0;  // delay, in monotonic time
 };
 
 struct Fetch {
@@ -336,33 +337,33 @@ struct Fetch {
 // Leaderless models: stores `value`, unless the replica holds a greater
 // version. Values with `dots` are combined instead (dotted.h).
 struct Merge {
-  StoreOp op;
+  StoreOpId op;
   StoreSpace space = StoreSpace::kData;
   NodeId owner;  // if kHint: the owner for which the hint is kept
   std::string key;
-  Versioned value;
+  VersionedValue value;
   // Remove the item instead: an old tombstone, or a hint that was delivered.
   bool remove = false;
 };
 struct StoreRead {
-  StoreOp op;
+  StoreOpId op;
   std::string key;
   // The read is dropped after this monotonic time, because its coordinator has
   // timed out by then.
   Nanos deadline = std::numeric_limits<Nanos>::max();
 };
 struct StoreScan {
-  StoreOp op;
+  StoreOpId op;
   StoreSpace space = StoreSpace::kData;
-  NodeId owner;      // kHint only
-  std::string from;  // included
+  NodeId owner;           // kHint only
+  std::string start_key;  // included
   std::size_t limit = 0;
 };
 
 struct SnapshotRead {  // requests one SnapshotPart
   NodeId peer;
   // 0: the current state; the response gives its position for later parts.
-  LogPosition at;
+  LogPosition position;
   std::uint64_t offset = 0;
   std::size_t max_bytes = 0;
   // For a witness: only the position and the membership.
@@ -372,7 +373,7 @@ struct SnapshotRead {  // requests one SnapshotPart
 // part is answered by SnapshotInstalled: the snapshot replaces the engine's
 // contents and the session table, and the whole log is dropped.
 struct SnapshotWrite {
-  LogPosition at;
+  LogPosition position;
   std::uint64_t offset = 0;
   std::string bytes;
   bool last = false;
@@ -402,12 +403,12 @@ struct Ready {
   // 2. To be sent, each when its promise holds.
   std::vector<Send> sends;
   std::vector<Reply> replies;
-  std::vector<ReplyAfterApply> after_apply;
+  std::vector<ReplyAfterApply> replies_after_apply;
   // 3. Entries up to here may be executed. Never lowered. 0: no change.
   LogIndex commit;
   // 4. Everything else.
   std::vector<Read> reads;
-  std::vector<ReadConfirmation> verdicts;
+  std::vector<ReadConfirmation> read_confirmations;
   std::vector<TimerCommand> timers;
   std::vector<Fetch> fetches;
   std::vector<StoreRead> store_reads;
@@ -422,15 +423,15 @@ struct Ready {
   bool empty() const;
 };
 
-inline void Arm(std::uint8_t timer, Nanos after, Ready& ready) {
+inline void ArmTimer(std::uint8_t timer, Nanos after, Ready& ready) {
   // Field by field: a copy would read a wide word right after narrow stores,
   // and the processor stalls on that.
   TimerCommand& command = ready.timers.emplace_back();
   command.id = timer;
   command.armed = true;
-  command.after = after;
+  command.delay = after;
 }
-inline void Disarm(std::uint8_t timer, Ready& ready) {
+inline void DisarmTimer(std::uint8_t timer, Ready& ready) {
   ready.timers.push_back({timer, false, 0});
 }
 
@@ -449,10 +450,10 @@ const char* RoleName(Role role);
 // The state of a replica for oracles and reports. Valid between steps.
 struct Status {
   Role role = Role::kStarting;
-  Term term;         // or the epoch, for primary-backup
-  NodeId leader;     // as far as this replica knows; 0: unknown
-  NodeId voted_for;  // in this term; 0: none
-  LogPosition last;  // the end of the log in memory
+  Term term;             // or the epoch, for primary-backup
+  NodeId leader;         // as far as this replica knows; 0: unknown
+  NodeId voted_for;      // in this term; 0: none
+  LogPosition last_log;  // the end of the log in memory
   LogIndex commit;
   // The voters. In a joint configuration, `voters` is the old set and
   // `voters_next` is the new one.
@@ -465,7 +466,7 @@ struct Status {
   std::vector<NodeId> learners;
   std::vector<NodeId> demoted;
   // Raft: the newest membership is committed, and is not a joint configuration.
-  bool settled = false;
+  bool membership_settled = false;
   // Raft: whether this replica is a voter in the newest membership in its log,
   // or in the committed one.
   bool voter = false;
@@ -477,7 +478,7 @@ struct Status {
   Nanos lease_until = 0;
   // Why the last operator command was refused, as the rest of a sentence that
   // starts with the node's name; empty if it was accepted.
-  Slice refused;
+  Slice refusal_reason;
   // Models with a config service: the greatest epoch on disk. The replica
   // accepts nothing older, also after a restart.
   Epoch stored_epoch;
@@ -492,7 +493,7 @@ struct Status {
   std::uint64_t last_issued_time = 0;
   // Leaderless: how often work was done or dropped only after its operation had
   // timed out. Unlike timeouts, this shows overload and not an outage.
-  std::uint64_t overdue = 0;
+  std::uint64_t overdue_work_count = 0;
 };
 
 // How a replica would act in an election, for oracles. Only models with votes.
@@ -504,7 +505,7 @@ struct ElectionView {
   // vote.
   std::optional<LogPosition> min_log_for_vote;
   // The first meta version that holds the current term and vote.
-  MetaVersion hard_state;
+  MetaVersion hard_state_version;
 };
 
 // ---- Capabilities -----------------------------------------------------------
@@ -518,8 +519,8 @@ struct Capabilities {
   bool needs_config_service = false;
   // A replica that has lost its state can get a full copy from other replicas.
   bool restores_state = false;
-  wire::WriteLevel default_write;
-  wire::ReadLevel default_read;
+  wire::WriteLevel default_write_level;
+  wire::ReadLevel default_read_level;
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
   // In one round trip, a leader sends a follower at most this many messages,
   // each with about this many bytes of entries. Both 0: no limit.

@@ -18,12 +18,12 @@
 
 namespace wringer::replication {
 
-class Retransmission {
+class RetransmitTimer {
  public:
   // Called at every heartbeat. `acknowledged` must change with every
   // acknowledgement that reports progress. `complete`: everything is
   // acknowledged. Returns true if it is time to send again.
-  bool Due(std::uint64_t acknowledged, bool complete) {
+  bool ShouldRetransmit(std::uint64_t acknowledged, bool complete) {
     const bool moved = acknowledged != acknowledged_;
     acknowledged_ = acknowledged;
     if (moved && !retransmitted_) {

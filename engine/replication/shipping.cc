@@ -11,7 +11,7 @@ namespace {
 
 // After this many heartbeats without a response, a follower gets no snapshot
 // parts.
-constexpr int kSilentHeartbeats = 64;
+constexpr int kPauseSnapshotHeartbeats = 64;
 // After this many, its next response shows that an outage has ended.
 constexpr int kOutageHeartbeats = 8;
 // After a snapshot, a follower may fall behind by twice as many entries as it
@@ -20,38 +20,41 @@ constexpr std::uint64_t kExtraLagEntries = 1'000;
 
 }  // namespace
 
-std::string* Broadcast::Open(NodeId to, const Content& content, Promise promise,
-                             Ready& ready) {
-  const bool same = last_ != 0 && last_ == ready.sends.size() &&
-                    content == content_ &&
+std::string* Broadcast::AddOrJoinMessage(NodeId to, const Content& content,
+                                         Promise promise, Ready& ready) {
+  const bool same = sends_size_after_last_ != 0 &&
+                    sends_size_after_last_ == ready.sends.size() &&
+                    content == last_content_ &&
                     ready.sends.back().promise.meta == promise.meta;
   if (same) {
-    ready.sends.back().also.push_back(to);
+    ready.sends.back().extra_receivers.push_back(to);
     return nullptr;
   }
   Send& send = ready.sends.emplace_back();
   send.to = to;
   send.promise = promise;
-  last_ = ready.sends.size();
-  content_ = content;
+  sends_size_after_last_ = ready.sends.size();
+  last_content_ = content;
   return &send.body;
 }
 
-void Shipping::Ship(NodeId to, const LogView& log, const ShipLimits& limits,
-                    bool probe, Ready& ready, SendUpto send) {
+void FollowerProgress::SendWithinWindow(NodeId to, const LogView& log,
+                                        const ShipLimits& limits, bool probe,
+                                        Ready& ready, SendEntriesFn send) {
   WR_CHECK(match < next);
   WR_CHECK(!snapshotting);
   bool sent = false;
-  const std::size_t window = probing ? 1 : limits.window;
-  const LogIndex last = std::min(log.last().index, limits.last);
+  const std::size_t window = probing ? 1 : limits.max_inflight;
+  const LogIndex last = std::min(log.last().index, limits.last_index);
   while (next <= last && inflight.size() < window && !fetching) {
-    if (!log.Cached(next)) {
+    if (!log.IsCachedFrom(next)) {
       fetching = true;
-      ready.fetches.push_back({to, next, last, limits.bytes});
+      ready.fetches.push_back({to, next, last, limits.max_message_bytes});
       break;
     }
     const LogIndex upto =
-        std::min(last, log.BatchEnd(next, limits.bytes, limits.entries));
+        std::min(last, log.BatchEnd(next, limits.max_message_bytes,
+                                    limits.max_message_entries));
     send(upto);
     RecordSent(upto);
     sent = true;
@@ -59,7 +62,7 @@ void Shipping::Ship(NodeId to, const LogView& log, const ShipLimits& limits,
   if (probe && !sent) send(next.prev());
 }
 
-void Shipping::RecordSent(LogIndex upto) {
+void FollowerProgress::RecordSent(LogIndex upto) {
   WR_CHECK(upto >= next);
   inflight.push_back(upto);
   if (probing) {
@@ -69,22 +72,23 @@ void Shipping::RecordSent(LogIndex upto) {
   }
 }
 
-bool Shipping::OnFetched(const LogView& log,
-                         const std::vector<LogEntry>& entries) {
+bool FollowerProgress::OnFetched(const LogView& log,
+                                 const std::vector<LogEntry>& entries) {
   fetching = false;
   return !entries.empty() && !snapshotting && entries.front().index == next &&
-         next > log.base().index && log.Holds(entries.back().position());
+         next > log.base().index && log.Contains(entries.back().position());
 }
 
-void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
-                           Ready& ready) {
-  missed_heartbeats = std::min(missed_heartbeats + 1, kSilentHeartbeats);
-  const bool was_paused = snapshotting && paused;
-  paused = snapshotting && missed_heartbeats == kSilentHeartbeats;
-  if (paused) return;
-  const bool due =
-      retransmission.Due(match.value() + snapshot_offset,
-                         /*complete=*/!snapshotting && match >= last);
+void FollowerProgress::OnHeartbeat(NodeId to, LogIndex last,
+                                   std::size_t chunk_bytes, Ready& ready) {
+  missed_heartbeats = std::min(missed_heartbeats + 1, kPauseSnapshotHeartbeats);
+  const bool was_paused = snapshotting && snapshot_paused;
+  snapshot_paused =
+      snapshotting && missed_heartbeats == kPauseSnapshotHeartbeats;
+  if (snapshot_paused) return;
+  const bool due = retransmit_timer.ShouldRetransmit(
+      match.value() + snapshot_offset,
+      /*complete=*/!snapshotting && match >= last);
   if (!due && !was_paused) return;
   if (!snapshotting) {
     // A follower that is probed leaves the chain, so the next heartbeat asks it
@@ -104,13 +108,13 @@ void Shipping::OnHeartbeat(NodeId to, LogIndex last, std::size_t chunk_bytes,
   part_retransmitted = true;
   reading_part = true;
   ready.snapshot_reads.push_back(
-      {to, snapshot_at, snapshot_offset, chunk_bytes, without_data});
+      {to, snapshot_position, snapshot_offset, chunk_bytes, is_witness});
 }
 
-void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
+void FollowerProgress::OnAccepted(LogIndex accepted, LogIndex durable) {
   // Only the timeout reveals that relayed entries were lost.
   if (relayed && !snapshotting && missed_heartbeats >= kOutageHeartbeats)
-    retransmission.EndBackoff();
+    retransmit_timer.EndBackoff();
   missed_heartbeats = 0;
   if (probing && (accepted >= next.prev() || durable > match)) {
     // The logs agree, so continue after the probe. If the probe was lost, the
@@ -127,8 +131,8 @@ void Shipping::OnAccepted(LogIndex accepted, LogIndex durable) {
   WR_CHECK(match < next);
 }
 
-bool Shipping::OnRejected(LogIndex rejected, LogPosition hint,
-                          const LogView& log) {
+bool FollowerProgress::OnRejected(LogIndex rejected, LogPosition hint,
+                                  const LogView& log) {
   missed_heartbeats = 0;
   const bool late =
       probing ? rejected.next() != next : rejected < match || rejected >= next;
@@ -148,7 +152,7 @@ bool Shipping::OnRejected(LogIndex rejected, LogPosition hint,
   return true;
 }
 
-void Shipping::ProbeAfter(LogIndex index) {
+void FollowerProgress::ProbeAfter(LogIndex index) {
   WR_CHECK(index >= match);
   next = index.next();
   inflight.clear();
@@ -156,41 +160,42 @@ void Shipping::ProbeAfter(LogIndex index) {
   probed_upto = {};
 }
 
-void Shipping::BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready) {
+void FollowerProgress::BeginSnapshot(NodeId to, std::size_t chunk_bytes,
+                                     Ready& ready) {
   WR_CHECK(!snapshotting);
   snapshotting = true;
-  snapshot_at = {};
+  snapshot_position = {};
   snapshot_offset = 0;
   part_retransmitted = false;
-  paused = missed_heartbeats == kSilentHeartbeats;
-  reading_part = !paused;
-  if (paused) return;
-  ready.snapshot_reads.push_back({to, {}, 0, chunk_bytes, without_data});
+  snapshot_paused = missed_heartbeats == kPauseSnapshotHeartbeats;
+  reading_part = !snapshot_paused;
+  if (snapshot_paused) return;
+  ready.snapshot_reads.push_back({to, {}, 0, chunk_bytes, is_witness});
 }
 
-bool Shipping::OnPart(const SnapshotPart& part) {
+bool FollowerProgress::OnSnapshotPart(const SnapshotPart& part) {
   WR_CHECK(snapshotting);
   reading_part = false;
-  if (part.gone) return false;
-  if (part.offset == 0) snapshot_at = part.at;
-  return part.at == snapshot_at;
+  if (part.snapshot_gone) return false;
+  if (part.offset == 0) snapshot_position = part.position;
+  return part.position == snapshot_position;
 }
 
-void Shipping::ContinueSnapshot(NodeId to, std::uint64_t offset,
-                                std::size_t chunk_bytes, Ready& ready) {
+void FollowerProgress::ContinueSnapshot(NodeId to, std::uint64_t offset,
+                                        std::size_t chunk_bytes, Ready& ready) {
   WR_CHECK(snapshotting);
   missed_heartbeats = 0;
   const bool back = offset < snapshot_offset && part_retransmitted;
   if (offset <= snapshot_offset && !back) return;
-  if (!part_retransmitted) retransmission.OnAckWithoutRetry();
+  if (!part_retransmitted) retransmit_timer.OnAckWithoutRetry();
   part_retransmitted = false;
   snapshot_offset = offset;
   reading_part = true;
   ready.snapshot_reads.push_back(
-      {to, snapshot_at, offset, chunk_bytes, without_data});
+      {to, snapshot_position, offset, chunk_bytes, is_witness});
 }
 
-void Shipping::EndSnapshot(LogIndex upto, LogIndex last) {
+void FollowerProgress::EndSnapshot(LogIndex upto, LogIndex last) {
   WR_CHECK(snapshotting);
   snapshotting = false;
   missed_heartbeats = 0;
@@ -199,16 +204,18 @@ void Shipping::EndSnapshot(LogIndex upto, LogIndex last) {
   max_retained_entries = 2 * (last - upto) + kExtraLagEntries;
 }
 
-LogIndex Shipping::LimitDrop(LogIndex drop, LogIndex last) {
+LogIndex FollowerProgress::LimitPrefixDrop(LogIndex drop, LogIndex last) {
   // A snapshot also begins for a follower that is down.
   const bool has_begun = !snapshotting || snapshot_offset > 0;
-  if (missed_heartbeats >= (has_begun ? kSilentHeartbeats : kOutageHeartbeats))
+  if (missed_heartbeats >=
+      (has_begun ? kPauseSnapshotHeartbeats : kOutageHeartbeats))
     return drop;
   if (snapshotting) {
-    return snapshot_at.index == LogIndex() ? drop
-                                           : std::min(drop, snapshot_at.index);
+    return snapshot_position.index == LogIndex()
+               ? drop
+               : std::min(drop, snapshot_position.index);
   }
-  const LogIndex has = std::max(match, snapshot_at.index);
+  const LogIndex has = std::max(match, snapshot_position.index);
   if (has >= drop || last - has > max_retained_entries)
     max_retained_entries = 0;
   return max_retained_entries == 0 ? drop : has;

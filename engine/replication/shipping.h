@@ -34,10 +34,10 @@
 namespace wringer::replication {
 
 struct ShipLimits {
-  std::size_t window = 1;            // unanswered messages with entries
-  std::size_t bytes = 0;             // approximate payload size per message
-  std::size_t entries = 0;           // maximum entries per message
-  LogIndex last{~std::uint64_t{0}};  // do not send entries after this
+  std::size_t max_inflight = 1;         // unanswered messages with entries
+  std::size_t max_message_bytes = 0;    // approximate payload size per message
+  std::size_t max_message_entries = 0;  // maximum entries per message
+  LogIndex last_index{~std::uint64_t{0}};  // do not send entries after this
 };
 
 // Encodes a message once and sends it to all followers that need the same
@@ -47,38 +47,38 @@ class Broadcast {
   // Identifies a message with entries (an Append) of one leader: equal Content
   // means equal bytes. The entries are those in (before, upto].
   struct Content {
-    LogIndex before;
-    LogIndex upto;
+    LogIndex prev_index;
+    LogIndex last_index;
     LogIndex commit;
-    std::uint64_t round = 0;
+    std::uint64_t read_round = 0;
     bool operator==(const Content&) const = default;
   };
 
   // Call before the model handles an input. Open then adds no receivers to the
   // messages that earlier inputs have produced.
-  void Begin() { last_ = 0; }
+  void BeginStep() { sends_size_after_last_ = 0; }
   // Returns the body of a new message for the caller to fill in. Returns null
   // if the last message in `ready` has the same content; then `to` was added
   // to its receivers.
-  std::string* Open(NodeId to, const Content& content, Promise promise,
-                    Ready& ready);
+  std::string* AddOrJoinMessage(NodeId to, const Content& content,
+                                Promise promise, Ready& ready);
 
  private:
-  // Size of Ready::sends after the message with `content_`; 0: none.
-  std::size_t last_ = 0;
-  Content content_;
+  // Size of Ready::sends after the message with `last_content_`; 0: none.
+  std::size_t sends_size_after_last_ = 0;
+  Content last_content_;
 };
 
-struct Shipping {
+struct FollowerProgress {
   // Sends entries [next, upto]; an Append without entries if upto < next.
-  using SendUpto = absl::FunctionRef<void(LogIndex upto)>;
+  using SendEntriesFn = absl::FunctionRef<void(LogIndex upto)>;
 
   // Sends as much as the window allows. Requests older entries that are no
   // longer in memory (Ready::fetches). With `probe`, sends at least one
   // message, without entries if necessary. REQUIRES: not snapshotting, next >
   // log.base().index.
-  void Ship(NodeId to, const LogView& log, const ShipLimits& limits, bool probe,
-            Ready& ready, SendUpto send);
+  void SendWithinWindow(NodeId to, const LogView& log, const ShipLimits& limits,
+                        bool probe, Ready& ready, SendEntriesFn send);
   // Records that [next, upto] was sent. REQUIRES: upto >= next.
   void RecordSent(LogIndex upto);
   // Call when requested entries were read. False if they must not be sent:
@@ -105,7 +105,7 @@ struct Shipping {
   void BeginSnapshot(NodeId to, std::size_t chunk_bytes, Ready& ready);
   // Call when the replica has read a snapshot part. False if the snapshot no
   // longer exists, or the part belongs to another snapshot.
-  bool OnPart(const SnapshotPart& part);
+  bool OnSnapshotPart(const SnapshotPart& part);
   // The follower holds the snapshot up to `offset`: requests the next part.
   // Does nothing for a repeated response. REQUIRES: snapshotting.
   void ContinueSnapshot(NodeId to, std::uint64_t offset,
@@ -116,7 +116,7 @@ struct Shipping {
   // Call before the leader drops its entries up to `drop`. Returns how far it
   // may do so. A follower that is silent, or that falls further behind after
   // its snapshot, keeps no entries.
-  LogIndex LimitDrop(LogIndex drop, LogIndex last);
+  LogIndex LimitPrefixDrop(LogIndex drop, LogIndex last);
 
   // Up to here the follower's log is durable and agrees with the leader's.
   // Decreases only if the follower has lost entries.
@@ -137,8 +137,8 @@ struct Shipping {
   FlatQueue<LogIndex> inflight;
   bool fetching = false;  // older entries are being read for this follower
   bool snapshotting = false;
-  bool reading_part = false;  // the replica has not answered a SnapshotRead
-  LogPosition snapshot_at;    // 0 until the first part was read
+  bool reading_part = false;      // the replica has not answered a SnapshotRead
+  LogPosition snapshot_position;  // 0 until the first part was read
   std::uint64_t snapshot_offset = 0;
   // After a snapshot: the follower keeps the entries that it needs while they
   // are fewer than this. 0: it has caught up.
@@ -146,7 +146,7 @@ struct Shipping {
   // True if entries may reach the follower through other nodes, or be held
   // back until they are durable. Heartbeats then overtake them.
   bool relayed = false;
-  bool without_data = false;  // the follower is a witness
+  bool is_witness = false;  // the follower is a witness
   // True if the current part was retransmitted. Usually a response with a lower
   // offset is outdated and ignored. After a retransmission it is accepted,
   // because the follower may have restarted.
@@ -155,23 +155,24 @@ struct Shipping {
   // True if the snapshot waits until a silent follower answers a heartbeat.
   // Every request for a part keeps the replica's read view open, and with it
   // old data on the disk.
-  bool paused = false;
-  Retransmission retransmission;
+  bool snapshot_paused = false;
+  RetransmitTimer retransmit_timer;
 };
 
 // Returns up to which index a log that ends at `last` may be dropped after a
 // checkpoint. It keeps `keep` entries, and those that `followers` (a map from
-// NodeId to Shipping) need after a snapshot, as far as the disk has space.
+// NodeId to FollowerProgress) need after a snapshot, as far as the disk has
+// space.
 template <typename Followers>
-LogIndex DropIndex(const Checkpointed& checkpoint, std::uint64_t keep,
-                   LogIndex last, Followers* followers) {
+LogIndex DroppablePrefixEnd(const Checkpointed& checkpoint, std::uint64_t keep,
+                            LogIndex last, Followers* followers) {
   const std::uint64_t at = checkpoint.upto.index.value();
   const LogIndex usual(at - std::min(at, keep));
   LogIndex index = usual;
   for (auto& [node, follower] : *followers) {
-    index = std::min(index, follower.LimitDrop(usual, last));
+    index = std::min(index, follower.LimitPrefixDrop(usual, last));
   }
-  return std::max(index, checkpoint.at_least);
+  return std::max(index, checkpoint.must_drop_upto);
 }
 
 }  // namespace wringer::replication

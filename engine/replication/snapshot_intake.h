@@ -19,22 +19,23 @@
 
 namespace wringer::replication {
 
-class SnapshotIntake {
+class SnapshotDownload {
  public:
   // Passes the part to the replica if it is the next one. Otherwise returns
-  // false; then tell the sender how much is Stored().
-  bool Take(NodeId from, SnapshotWrite part, Ready& ready) {
+  // false; then tell the sender how much is StoredBytes().
+  bool AcceptPart(NodeId from, SnapshotWrite part, Ready& ready) {
     // A repeated first part does not restart the transfer. Otherwise a disk
     // that is slower than the sender's retransmissions would never get beyond
     // that part. The sender's term need not be compared: a node's state at one
     // position is the same in all its terms.
-    if (part.offset == 0 && (part.at != at_ || from != from_)) {
-      from_ = from;
-      at_ = part.at;
+    if (part.offset == 0 && (part.position != position_ || from != sender_)) {
+      sender_ = from;
+      position_ = part.position;
       accepted_bytes_ = 0;
-      stored_ = 0;
+      stored_bytes_ = 0;
     }
-    if (part.at != at_ || part.offset != accepted_bytes_) return false;
+    if (part.position != position_ || part.offset != accepted_bytes_)
+      return false;
     accepted_bytes_ += part.bytes.size();
     installing_ = part.last;
     ready.snapshot_writes.push_back(std::move(part));
@@ -43,29 +44,34 @@ class SnapshotIntake {
 
   // True if the sender should get a response.
   bool OnStored(const SnapshotStored& stored) {
-    if (installing_ || stored.at != at_ || stored.upto != accepted_bytes_)
+    if (installing_ || stored.position != position_ ||
+        stored.stored_bytes != accepted_bytes_)
       return false;
-    stored_ = stored.upto;
+    stored_bytes_ = stored.stored_bytes;
     return true;
   }
 
   // The number of bytes of the snapshot at `at` that the replica has stored.
-  std::uint64_t Stored(LogPosition at) const { return at == at_ ? stored_ : 0; }
+  std::uint64_t StoredBytes(LogPosition at) const {
+    return at == position_ ? stored_bytes_ : 0;
+  }
 
   // The last part was passed to the replica, and SnapshotInstalled will
   // follow.
   bool installing() const { return installing_; }
-  NodeId from() const { return from_; }
-  LogPosition at() const { return at_; }  // 0: no snapshot is arriving
+  NodeId sender() const { return sender_; }
+  LogPosition position() const {
+    return position_;
+  }  // 0: no snapshot is arriving
 
   // Ends the snapshot, installed or not. The next part must be a first one.
-  void Reset() { *this = SnapshotIntake(); }
+  void Reset() { *this = SnapshotDownload(); }
 
  private:
-  NodeId from_;
-  LogPosition at_;
+  NodeId sender_;
+  LogPosition position_;
   std::uint64_t accepted_bytes_ = 0;
-  std::uint64_t stored_ = 0;
+  std::uint64_t stored_bytes_ = 0;
   bool installing_ = false;
 };
 

@@ -71,12 +71,12 @@ struct RecoveredLog {
   // The log was emptied and begun again at `base`, to follow the history of
   // another replica, and no entry was appended since. The state may not have
   // been replaced yet.
-  bool restarted = false;
+  bool was_reset = false;
   // The node's earlier promises are unknown. Possible causes: the disk is empty
   // although the node ran before; the disk is an old copy; the node never had
   // this log; it lost its leaderless store. The flag is cleared once the model
   // stores meta; from then on the model must remember the loss itself.
-  bool blank = false;
+  bool promises_unknown = false;
   // The state before `base` is lost, so the entries cannot be executed and the
   // replica needs a replica snapshot. The entries may have been promised.
   bool state_lost = false;
@@ -100,7 +100,7 @@ struct ClusterView {
   // for only some of the in-sync replicas: then only the primary is sure to
   // have all acknowledged writes. The value is the highest `primary_log` so
   // far.
-  LogPosition floor{};
+  LogPosition min_primary_log{};
   // The end of the primary's durable log, as it last reported it before this
   // epoch was granted. With a shorter log, it must not begin the epoch.
   LogPosition primary_log{};

@@ -23,9 +23,9 @@ constexpr std::size_t kRecordKeyBytes = 10;
 
 // A result is "large" if its value would make the record of its session longer
 // than kMaxRecordBytes. If the session has other results, the limit is
-// kMaxSmallBytes: the client then has several requests open, and each of them
-// would write the value again.
-constexpr std::size_t kMaxSmallBytes = 256;
+// kMaxSmallResultBytes: the client then has several requests open, and each of
+// them would write the value again.
+constexpr std::size_t kMaxSmallResultBytes = 256;
 constexpr std::size_t kMaxRecordBytes = 16 << 10;
 // If a record holds this many results, further ones are stored like large ones.
 // Otherwise each request would cost more the more requests are open, and an
@@ -41,7 +41,7 @@ std::string KeyWithNumber(Slice prefix, std::uint64_t number) {
   return key;
 }
 
-std::uint64_t NumberAt(Slice key, std::size_t offset) {
+std::uint64_t ReadBigEndianAt(Slice key, std::size_t offset) {
   std::uint64_t number = 0;
   for (const char c : key.substr(offset, sizeof number)) {
     number = (number << 8) | static_cast<unsigned char>(c);
@@ -50,7 +50,7 @@ std::uint64_t NumberAt(Slice key, std::size_t offset) {
 }
 
 ClientId ClientOf(Slice key) {
-  return ClientId{NumberAt(key, kRecordPrefix.size())};
+  return ClientId{ReadBigEndianAt(key, kRecordPrefix.size())};
 }
 
 // Finds the first result whose request number is greater than `seq`.
@@ -78,9 +78,9 @@ Result DecodeResult(Reader& in) {
   result.outcome = in.Enum(wire::Outcome::kNoSpace);
   ReadPresence(in, &result.found, &result.is_record);
   result.cas_applied = in.Bool();
-  result.tag = in.As<OpId>();
-  result.position.term = in.As<Term>();
-  result.position.index = in.As<LogIndex>();
+  result.tag = in.ReadId<OpId>();
+  result.position.term = in.ReadId<Term>();
+  result.position.index = in.ReadId<LogIndex>();
   result.value = in.String();
   return result;
 }
@@ -88,7 +88,7 @@ Result DecodeResult(Reader& in) {
 // Most lookups are for the newest results, so this counts from the end.
 std::size_t SessionTable::OffsetOf(const Session& session,
                                    ResultIterator place) {
-  std::size_t offset = session.bytes.size();
+  std::size_t offset = session.encoded_results.size();
   for (; place != session.results.end(); ++place) offset -= place->size;
   return offset;
 }
@@ -96,9 +96,9 @@ std::size_t SessionTable::OffsetOf(const Session& session,
 SessionTable::Lookup SessionTable::ResultAt(const Session& session,
                                             ResultIterator place) {
   if (place->size == 0)
-    return {Verdict::kExecuted, session.large.at(place->seq)};
-  Reader in(Slice(session.bytes).substr(OffsetOf(session, place)));
-  WR_CHECK(in.As<RequestSeq>() == place->seq);
+    return {Verdict::kExecuted, session.large_results.at(place->seq)};
+  Reader in(Slice(session.encoded_results).substr(OffsetOf(session, place)));
+  WR_CHECK(in.ReadId<RequestSeq>() == place->seq);
   return {Verdict::kExecuted, DecodeResult(in)};
 }
 
@@ -126,7 +126,7 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
   for (const auto& [last_used, client] : open) order.push_back(client);
   if (WR_MUTANT(kSessionOrderLostAtBoot)) std::sort(order.begin(), order.end());
   for (const ClientId client : order) {
-    sessions_.at(client).use = ++use_counter_;
+    sessions_.at(client).lru_stamp = ++use_counter_;
     lru_order_.emplace(use_counter_, client);
   }
   return it->status();
@@ -136,16 +136,16 @@ absl::Status SessionTable::Load(storage::StorageEngine* engine) {
 // of its session has a smaller key, and so is already loaded.
 bool SessionTable::LoadLargeResult(Slice key, Slice bytes) {
   if (key.size() != kRecordKeyBytes + sizeof(std::uint64_t)) return false;
-  const RequestSeq seq{NumberAt(key, kRecordKeyBytes)};
+  const RequestSeq seq{ReadBigEndianAt(key, kRecordKeyBytes)};
   const auto found = sessions_.find(ClientOf(key));
   if (found == sessions_.end()) return false;
   Session& session = found->second;
   const auto place = FirstAfter(session.results, seq);
   const bool known =
       place != session.results.begin() && std::prev(place)->seq == seq;
-  if (session.evicted || seq <= session.floor || known) return false;
+  if (session.evicted || seq <= session.dropped_upto || known) return false;
   Reader in(bytes);
-  session.large[seq] = DecodeResult(in);
+  session.large_results[seq] = DecodeResult(in);
   session.results.insert(place, {seq, 0});
   return in.done();
 }
@@ -155,7 +155,7 @@ SessionTable::Lookup SessionTable::Find(ClientId client, RequestSeq seq) const {
   if (session == sessions_.end() || session->second.evicted) {
     return {Verdict::kUnknownSession};
   }
-  if (seq <= session->second.floor) return {Verdict::kResultDropped};
+  if (seq <= session->second.dropped_upto) return {Verdict::kResultDropped};
   const auto& results = session->second.results;
   const auto next = FirstAfter(results, seq);
   if (next != results.end() && WR_PLANTED(kSessionKeepsNewest)) {
@@ -175,9 +175,9 @@ bool SessionTable::Register(ClientId client, RequestSeq seq, LogIndex at,
   if (reopens) evicted_.erase({it->second.last_used, client});
   if (reopens) it->second = Session();
   it->second.key = KeyWithNumber(kRecordPrefix, client.value());
-  it->second.floor = seq;
+  it->second.dropped_upto = seq;
   Touch(it->second, at);
-  lru_order_.emplace(it->second.use, client);
+  lru_order_.emplace(it->second.lru_stamp, client);
   Write(it->second, batch);
   if (lru_order_.size() > options_.max_sessions) EvictOldest(batch);
   return true;
@@ -190,69 +190,69 @@ void SessionTable::StoreResult(ClientId client, RequestSeq seq,
   WR_CHECK(it != sessions_.end());
   Session& session = it->second;
   WR_CHECK(!session.evicted);
-  WR_CHECK(seq > session.floor);
+  WR_CHECK(seq > session.dropped_upto);
   Touch(session, result.position.index);
   // A client never acknowledges a request that it still waits for. Limit
   // `acknowledged` anyway, so that a faulty client cannot drop the result of
   // this request.
-  RaiseFloor(session, std::min(acknowledged, seq.prev()), batch);
+  DropResultsUpTo(session, std::min(acknowledged, seq.prev()), batch);
   const auto place = FirstAfter(session.results, seq);
   WR_CHECK(place == session.results.begin() || std::prev(place)->seq < seq);
   const std::size_t offset = OffsetOf(session, place);
-  const std::size_t end = session.bytes.size();
+  const std::size_t end = session.encoded_results.size();
   const std::size_t size = result.value.size();
   const std::size_t room =
-      session.results.empty() ? kMaxRecordBytes : kMaxSmallBytes;
+      session.results.empty() ? kMaxRecordBytes : kMaxSmallResultBytes;
   const bool large = size > 0 && end + size > room;
-  const bool full =
-      session.results.size() - session.large.size() >= kMaxResultsInRecord;
+  const bool full = session.results.size() - session.large_results.size() >=
+                    kMaxResultsInRecord;
   if ((large || full) && format >= 3) {
     Writer writer(batch->PutAt(KeyWithNumber(session.key, seq.value())));
     EncodeResult(result, writer);
-    session.large[seq] = result;
+    session.large_results[seq] = result;
   } else {
-    Writer writer(&session.bytes);
+    Writer writer(&session.encoded_results);
     writer.Id(seq);
     EncodeResult(result, writer);
   }
   // The result was appended. Move it before the results of later requests.
-  const std::size_t added = session.bytes.size() - end;
+  const std::size_t added = session.encoded_results.size() - end;
   if (offset < end) {
-    session.bytes.insert(offset, session.bytes.substr(end));
-    session.bytes.resize(end + added);
+    session.encoded_results.insert(offset, session.encoded_results.substr(end));
+    session.encoded_results.resize(end + added);
   }
   session.results.insert(place, {seq, added});
   while (session.results.size() > options_.max_results) {
-    RaiseFloor(session, session.results.front().seq, batch);
+    DropResultsUpTo(session, session.results.front().seq, batch);
   }
   Write(session, batch);
 }
 
 void SessionTable::Touch(Session& session, LogIndex at) {
   session.last_used = at;
-  session.use = ++use_counter_;
+  session.lru_stamp = ++use_counter_;
 }
 
-void SessionTable::RaiseFloor(Session& session, RequestSeq floor,
-                              storage::WriteBatch* batch) {
-  if (floor <= session.floor) return;
-  session.floor = floor;
+void SessionTable::DropResultsUpTo(Session& session, RequestSeq floor,
+                                   storage::WriteBatch* batch) {
+  if (floor <= session.dropped_upto) return;
+  session.dropped_upto = floor;
   auto kept = session.results.begin();
   std::size_t dropped = 0;
   for (; kept != session.results.end() && kept->seq <= floor; ++kept) {
     dropped += kept->size;
   }
-  session.bytes.erase(0, dropped);
+  session.encoded_results.erase(0, dropped);
   session.results.erase(session.results.begin(), kept);
-  if (!session.large.empty()) DropLargeResults(session, floor, batch);
+  if (!session.large_results.empty()) DropLargeResults(session, floor, batch);
 }
 
 void SessionTable::DropLargeResults(Session& session, RequestSeq last,
                                     storage::WriteBatch* batch) {
-  auto result = session.large.begin();
-  while (result != session.large.end() && result->first <= last) {
+  auto result = session.large_results.begin();
+  while (result != session.large_results.end() && result->first <= last) {
     batch->Delete(KeyWithNumber(session.key, result->first.value()));
-    result = session.large.erase(result);
+    result = session.large_results.erase(result);
   }
 }
 
@@ -261,7 +261,7 @@ ClientId SessionTable::PopLeastRecent() {
   while (true) {
     const auto [use, client] = *lru_order_.begin();
     lru_order_.erase(lru_order_.begin());
-    const std::uint64_t last_use = sessions_.at(client).use;
+    const std::uint64_t last_use = sessions_.at(client).lru_stamp;
     if (last_use == use) return client;
     lru_order_.emplace(last_use, client);
   }
@@ -272,11 +272,11 @@ void SessionTable::EvictOldest(storage::WriteBatch* batch) {
   Session& session = sessions_.at(client);
   evicted_.insert({session.last_used, client});
   session.evicted = true;
-  if (!session.large.empty())
+  if (!session.large_results.empty())
     DropLargeResults(session, session.results.back().seq, batch);
   session.results.clear();
   // Assigning `{}` would not free the memory.
-  std::string().swap(session.bytes);
+  std::string().swap(session.encoded_results);
   Write(session, batch);
   WR_MARK(kSessionEvicted);
   if (evicted_.size() <= options_.max_evicted) return;
@@ -294,9 +294,9 @@ void SessionTable::Encode(const Session& session, std::string* out) {
   Writer writer(out);
   writer.U8(session.evicted ? kEvicted : kOpen);
   writer.Id(session.last_used);
-  writer.Id(session.floor);
-  writer.Varint(session.results.size() - session.large.size());
-  writer.Raw(session.bytes);
+  writer.Id(session.dropped_upto);
+  writer.Varint(session.results.size() - session.large_results.size());
+  writer.Raw(session.encoded_results);
 }
 
 bool SessionTable::Decode(Slice bytes, Session* session) {
@@ -304,16 +304,17 @@ bool SessionTable::Decode(Slice bytes, Session* session) {
   const std::uint8_t state = in.U8();
   if (state != kOpen && state != kEvicted) in.Fail();
   session->evicted = state == kEvicted;
-  session->last_used = in.As<LogIndex>();
-  session->floor = in.As<RequestSeq>();
+  session->last_used = in.ReadId<LogIndex>();
+  session->dropped_upto = in.ReadId<RequestSeq>();
   constexpr std::size_t kMinResultBytes = 8;
   std::size_t n = in.Count(kMinResultBytes);
-  session->bytes = std::string(bytes.substr(bytes.size() - in.remaining()));
+  session->encoded_results =
+      std::string(bytes.substr(bytes.size() - in.remaining()));
   for (; n > 0 && in.ok(); --n) {
     const std::size_t before = in.remaining();
-    const RequestSeq seq = in.As<RequestSeq>();
+    const RequestSeq seq = in.ReadId<RequestSeq>();
     const bool ascends =
-        seq > session->floor &&
+        seq > session->dropped_upto &&
         (session->results.empty() || seq > session->results.back().seq);
     if (!ascends) in.Fail();
     DecodeResult(in);

@@ -100,29 +100,31 @@ class SessionTable {
  private:
   struct StoredResult {
     RequestSeq seq;
-    std::size_t size = 0;  // of its encoding in Session::bytes; 0 if large
+    // Of its encoding in Session::encoded_results; 0 if large.
+    std::size_t size = 0;
   };
   struct Session {
     std::string key;  // key of its record in the storage engine
     bool evicted = false;
     LogIndex last_used;
-    std::uint64_t use = 0;  // the value of `use_counter_` at its last use
-    RequestSeq floor;
+    std::uint64_t lru_stamp = 0;  // the value of `use_counter_` at its last use
+    RequestSeq dropped_upto;
     // Results of requests above the floor, ascending. Usually one or two, but a
     // thousand if the client still waits for an old request.
     absl::InlinedVector<StoredResult, 2> results;
     // The encoded results, as stored in the record, which is written after each
     // request.
-    std::string bytes;
-    std::map<RequestSeq, Result> large;  // results with their own record
+    std::string encoded_results;
+    // Results with their own record.
+    std::map<RequestSeq, Result> large_results;
   };
 
   using ResultIterator = const StoredResult*;
   static std::size_t OffsetOf(const Session& session, ResultIterator place);
   static Lookup ResultAt(const Session& session, ResultIterator place);
   void Touch(Session& session, LogIndex at);
-  static void RaiseFloor(Session& session, RequestSeq floor,
-                         storage::WriteBatch* batch);
+  static void DropResultsUpTo(Session& session, RequestSeq floor,
+                              storage::WriteBatch* batch);
   static void DropLargeResults(Session& session, RequestSeq last,
                                storage::WriteBatch* batch);
   bool LoadLargeResult(Slice key, Slice bytes);
@@ -136,7 +138,7 @@ class SessionTable {
   // Never iterated, because the order differs between runs.
   absl::flat_hash_map<ClientId, Session> sessions_;
   std::uint64_t use_counter_ = 0;
-  // The open sessions, by the value that Session::use had when they were
+  // The open sessions, by the value that Session::lru_stamp had when they were
   // inserted. Only PopLeastRecent updates the order, because evictions are
   // rare.
   std::map<std::uint64_t, ClientId> lru_order_;

@@ -107,7 +107,7 @@ bool ReportOtherKind(const DocEntry& entry, const Place& place,
   }
   log->Error(
       entry.span,
-      absl::StrCat(names.what, " \"", kind, "\" does not support `", entry.key,
+      absl::StrCat(names.noun, " \"", kind, "\" does not support `", entry.key,
                    "`"),
       absl::StrCat("`", entry.key, "` is for ", CommaList(takers), "; ", kind,
                    " takes ", CommaList(place.table.Keys(place.kinds))));
@@ -131,7 +131,7 @@ std::string SuggestInOtherTable(const Table& top, const std::string& key) {
 
 void ReportUnknown(const DocEntry& entry, const DocValue& table,
                    const Place& place, DiagnosticLog* log) {
-  if (log->full()) return log->Drop();
+  if (log->full()) return log->CountDroppedError();
   if (ReportMisplaced(entry, table, place, log) ||
       (place.row && ReportOtherKind(entry, place, log))) {
     return;
@@ -179,7 +179,7 @@ void BindRows(const DocEntry& entry, const Field& field, const Table& top,
     if (item.is_table() && table.kinds_of != nullptr) {
       place.kinds = table.kinds_of(item);
     }
-    BindTable(item, place, field.append(object), log);
+    BindTable(item, place, field.append_row(object), log);
   }
 }
 
@@ -193,7 +193,7 @@ void BindEntry(const DocEntry& entry, const Field& field, const Place& place,
       break;
     case Field::Form::kTable:
       BindTable(entry.value, {place.top, field.table(), name},
-                field.enter(object), log);
+                field.find_or_create(object), log);
       break;
     case Field::Form::kRows:
       BindRows(entry, field, place.top, name, object, log);
@@ -235,8 +235,8 @@ void BindTable(const DocValue& value, const Place& place, void* object,
                                              : std::string(field.example)));
     }
   }
-  if (place.table.finish != nullptr) {
-    place.table.finish(value, object, log);
+  if (place.table.validate != nullptr) {
+    place.table.validate(value, object, log);
   }
 }
 
@@ -258,7 +258,7 @@ void BindValue(const Table& top, Slice path, const DocValue& value,
       return;
     }
     WR_CHECK(field->form == Field::Form::kTable);
-    object = field->enter(object);
+    object = field->find_or_create(object);
     table = &field->table();
   }
 }
@@ -285,7 +285,7 @@ std::string HelpForUnknownPath(const Table& top, Slice path) {
 std::vector<Diagnostic> DiagnosticsOf(
     const DiagnosticLog& log, Slice text, Slice file,
     const std::vector<std::string>& settings) {
-  std::vector<DiagnosticLog::Entry> sorted = log.all();
+  std::vector<DiagnosticLog::Entry> sorted = log.entries();
   absl::c_sort(sorted, [](const auto& a, const auto& b) {
     return std::tie(a.span.source, a.span.line, a.span.column, a.message) <
            std::tie(b.span.source, b.span.line, b.span.column, b.message);

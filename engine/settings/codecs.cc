@@ -9,7 +9,7 @@ namespace {
 // An error lists all choices only if there are at most this many.
 constexpr std::size_t kMaxListedChoices = 20;
 
-std::string Number(std::int64_t n, std::optional<Dimension> dimension) {
+std::string FormatNumber(std::int64_t n, std::optional<Dimension> dimension) {
   return dimension ? absl::StrCat("\"", FormatQuantity(n, *dimension), "\"")
                    : absl::StrCat(n);
 }
@@ -26,16 +26,17 @@ std::string QuotesHelp(const DocValue& value, Dimension dimension) {
 
 }  // namespace
 
-void WrongType(const DocValue& value, const Field& field, Slice wanted,
-               std::string help, DiagnosticLog* log) {
+void ReportWrongType(const DocValue& value, const Field& field, Slice wanted,
+                     std::string help, DiagnosticLog* log) {
   log->Error(value.span,
              absl::StrCat("`", field.key, "` must be ", wanted, ", not ",
                           Describe(value)),
              std::move(help));
 }
 
-bool InBounds(std::int64_t n, std::optional<Dimension> dimension,
-              const DocValue& value, const Field& field, DiagnosticLog* log) {
+bool CheckBounds(std::int64_t n, std::optional<Dimension> dimension,
+                 const DocValue& value, const Field& field,
+                 DiagnosticLog* log) {
   const Bounds& b = field.bounds;
   if (n >= b.low && n <= b.high) {
     if (!b.power_of_two || (n & (n - 1)) == 0) return true;
@@ -43,17 +44,18 @@ bool InBounds(std::int64_t n, std::optional<Dimension> dimension,
     while (below * 2 < n) below *= 2;
     log->Error(value.span,
                absl::StrCat("`", field.key, "` must be a power of two"),
-               absl::StrCat("write ", Number(below, dimension), " or ",
-                            Number(below * 2, dimension)));
+               absl::StrCat("write ", FormatNumber(below, dimension), " or ",
+                            FormatNumber(below * 2, dimension)));
     return false;
   }
   const bool open = b.high == std::numeric_limits<std::int64_t>::max();
-  const std::string low = Number(b.low, dimension);
+  const std::string low = FormatNumber(b.low, dimension);
   log->Error(
       value.span,
-      absl::StrCat("`", field.key, "` cannot be ", Number(n, dimension)),
+      absl::StrCat("`", field.key, "` cannot be ", FormatNumber(n, dimension)),
       open ? absl::StrCat("the minimum is ", low)
-           : absl::StrCat("allowed: ", low, " to ", Number(b.high, dimension)));
+           : absl::StrCat("allowed: ", low, " to ",
+                          FormatNumber(b.high, dimension)));
   return false;
 }
 
@@ -61,14 +63,14 @@ std::optional<std::int64_t> ReadInteger(const DocValue& value,
                                         const Field& field,
                                         DiagnosticLog* log) {
   if (!value.is_integer()) {
-    WrongType(value, field, "an integer",
-              value.is_string()
-                  ? "write integers without quotes, like 5 or 10_000"
-                  : "write a whole number, like 5 or 10_000",
-              log);
+    ReportWrongType(value, field, "an integer",
+                    value.is_string()
+                        ? "write integers without quotes, like 5 or 10_000"
+                        : "write a whole number, like 5 or 10_000",
+                    log);
     return std::nullopt;
   }
-  if (!InBounds(value.integer, std::nullopt, value, field, log)) {
+  if (!CheckBounds(value.integer, std::nullopt, value, field, log)) {
     return std::nullopt;
   }
   return value.integer;
@@ -79,8 +81,8 @@ std::optional<std::int64_t> ReadQuantity(const DocValue& value,
                                          Dimension dimension,
                                          DiagnosticLog* log) {
   if (!value.is_string()) {
-    WrongType(value, field, NounOf(dimension), QuotesHelp(value, dimension),
-              log);
+    ReportWrongType(value, field, NounOf(dimension),
+                    QuotesHelp(value, dimension), log);
     return std::nullopt;
   }
   std::int64_t n = 0;
@@ -89,7 +91,7 @@ std::optional<std::int64_t> ReadQuantity(const DocValue& value,
     log->Error(value.span, std::move(bad.message), std::move(bad.help));
     return std::nullopt;
   }
-  if (!InBounds(n, dimension, value, field, log)) return std::nullopt;
+  if (!CheckBounds(n, dimension, value, field, log)) return std::nullopt;
   return n;
 }
 
@@ -98,8 +100,9 @@ std::optional<Range<std::int64_t>> ReadRange(const DocValue& value,
                                              Dimension dimension,
                                              DiagnosticLog* log) {
   if (!value.is_string()) {
-    WrongType(value, field, absl::StrCat(NounOf(dimension), " or a range"),
-              QuotesHelp(value, dimension), log);
+    ReportWrongType(value, field,
+                    absl::StrCat(NounOf(dimension), " or a range"),
+                    QuotesHelp(value, dimension), log);
     return std::nullopt;
   }
   Range<std::int64_t> range;
@@ -108,8 +111,8 @@ std::optional<Range<std::int64_t>> ReadRange(const DocValue& value,
     log->Error(value.span, std::move(bad.message), std::move(bad.help));
     return std::nullopt;
   }
-  if (!InBounds(range.low, dimension, value, field, log) ||
-      !InBounds(range.high, dimension, value, field, log)) {
+  if (!CheckBounds(range.low, dimension, value, field, log) ||
+      !CheckBounds(range.high, dimension, value, field, log)) {
     return std::nullopt;
   }
   return range;
@@ -121,20 +124,20 @@ std::optional<std::size_t> ReadChoice(const DocValue& value, const Field& field,
   const std::string known =
       absl::StrCat("known: ", CommaList(names.ImplementedNames()));
   if (!value.is_string()) {
-    WrongType(value, field, absl::StrCat("the name of a ", names.what),
-              absl::StrCat("write it in quotes; ", known), log);
+    ReportWrongType(value, field, absl::StrCat("the name of a ", names.noun),
+                    absl::StrCat("write it in quotes; ", known), log);
     return std::nullopt;
   }
   const std::optional<std::size_t> i = names.Find(value.text);
   if (!i) {
-    UnknownWord(value, names.what, names.ImplementedNames(), log);
+    ReportUnknownWord(value, names.noun, names.ImplementedNames(), log);
     return std::nullopt;
   }
   if (!names.at(*i).implemented) {
     log->Error(
         value.span,
-        absl::StrCat("unsupported ", names.what, " \"", value.text, "\""),
-        std::string(names.at(*i).about));
+        absl::StrCat("unsupported ", names.noun, " \"", value.text, "\""),
+        std::string(names.at(*i).description));
     return std::nullopt;
   }
   return i;
@@ -145,15 +148,15 @@ std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue& value,
                                                         DiagnosticLog* log) {
   if (value.is_string()) return std::vector<const DocValue*>{&value};
   if (!value.is_array()) {
-    WrongType(value, field, "a list of strings",
-              "write a list: [\"...\", \"...\"]", log);
+    ReportWrongType(value, field, "a list of strings",
+                    "write a list: [\"...\", \"...\"]", log);
     return std::nullopt;
   }
   std::vector<const DocValue*> out;
   for (const DocValue& item : value.items) {
     if (!item.is_string()) {
-      WrongType(item, field, "a list of strings",
-                "put every element in quotes: [\"...\", \"...\"]", log);
+      ReportWrongType(item, field, "a list of strings",
+                      "put every element in quotes: [\"...\", \"...\"]", log);
       return std::nullopt;
     }
     out.push_back(&item);
@@ -161,8 +164,8 @@ std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue& value,
   return out;
 }
 
-void UnknownWord(const DocValue& at, Slice what,
-                 const std::vector<Slice>& known, DiagnosticLog* log) {
+void ReportUnknownWord(const DocValue& at, Slice what,
+                       const std::vector<Slice>& known, DiagnosticLog* log) {
   std::string help = DidYouMean(at.text, known, "");
   if (known.size() <= kMaxListedChoices) {
     absl::StrAppend(&help, help.empty() ? "" : " ",
@@ -178,8 +181,8 @@ void UnknownWord(const DocValue& at, Slice what,
 void FlagCodec::Read(const DocValue& value, const Field& field, bool* out,
                      DiagnosticLog* log) {
   if (value.kind != DocValue::Kind::kBoolean) {
-    WrongType(value, field, "true or false", "write true or false, unquoted",
-              log);
+    ReportWrongType(value, field, "true or false",
+                    "write true or false, unquoted", log);
     return;
   }
   *out = value.boolean;
@@ -189,7 +192,8 @@ void NodeCodec::Read(const DocValue& value, const Field& field, NodeId* out,
                      DiagnosticLog* log) {
   constexpr Slice kHelp = "nodes are named n1, n2, ... in quotes";
   if (!value.is_string()) {
-    WrongType(value, field, "the name of a node", std::string(kHelp), log);
+    ReportWrongType(value, field, "the name of a node", std::string(kHelp),
+                    log);
     return;
   }
   const NodeId id = ParseNodeName(value.text);
@@ -205,13 +209,13 @@ void NodeCodec::Read(const DocValue& value, const Field& field, NodeId* out,
 void TextCodec::Read(const DocValue& value, const Field& field,
                      std::string* out, DiagnosticLog* log) {
   if (!value.is_string()) {
-    WrongType(value, field, "a string", "put it in quotes: \"...\"", log);
+    ReportWrongType(value, field, "a string", "put it in quotes: \"...\"", log);
     return;
   }
   *out = value.text;
 }
 
-std::string JsonQuantity(Dimension dimension, bool range) {
+std::string QuantitySchema(Dimension dimension, bool range) {
   std::string units;
   switch (dimension) {
     case Dimension::kDuration:
@@ -236,7 +240,7 @@ std::string JsonQuantity(Dimension dimension, bool range) {
                       range ? absl::StrCat("([.][.]", one, ")?") : "", "$\"}");
 }
 
-std::string JsonInteger(const Field& field) {
+std::string IntegerSchema(const Field& field) {
   std::string out =
       absl::StrCat("{\"type\": \"integer\", \"minimum\": ", field.bounds.low);
   if (field.bounds.high != std::numeric_limits<std::int64_t>::max()) {
@@ -245,7 +249,7 @@ std::string JsonInteger(const Field& field) {
   return out + "}";
 }
 
-std::string JsonChoice(const std::vector<Slice>& words) {
+std::string ChoiceSchema(const std::vector<Slice>& words) {
   return absl::StrCat("{\"enum\": [",
                       absl::StrJoin(words, ", ",
                                     [](std::string* out, Slice word) {
@@ -254,11 +258,11 @@ std::string JsonChoice(const std::vector<Slice>& words) {
                       "]}");
 }
 
-std::string JsonStrings(const std::vector<Slice>& words) {
-  return absl::StrCat(
-      "{\"type\": [\"array\", \"string\"], \"items\": ",
-      words.empty() ? std::string("{\"type\": \"string\"}") : JsonChoice(words),
-      "}");
+std::string StringListSchema(const std::vector<Slice>& words) {
+  return absl::StrCat("{\"type\": [\"array\", \"string\"], \"items\": ",
+                      words.empty() ? std::string("{\"type\": \"string\"}")
+                                    : ChoiceSchema(words),
+                      "}");
 }
 
 }  // namespace wringer::settings

@@ -34,11 +34,11 @@ namespace wringer::settings {
 
 // Logs an error such as "`length` takes a duration, but this is the integer
 // 30".
-void WrongType(const DocValue& value, const Field& field, Slice wanted,
-               std::string help, DiagnosticLog* log);
+void ReportWrongType(const DocValue& value, const Field& field, Slice wanted,
+                     std::string help, DiagnosticLog* log);
 // True if `n` is within the bounds of `field`; otherwise logs an error.
-bool InBounds(std::int64_t n, std::optional<Dimension> dimension,
-              const DocValue& value, const Field& field, DiagnosticLog* log);
+bool CheckBounds(std::int64_t n, std::optional<Dimension> dimension,
+                 const DocValue& value, const Field& field, DiagnosticLog* log);
 // These return the number in a value. If the value is invalid, they log an
 // error and return nullopt.
 std::optional<std::int64_t> ReadInteger(const DocValue&, const Field&,
@@ -55,13 +55,13 @@ std::optional<std::size_t> ReadChoice(const DocValue&, const Field&,
 std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue&,
                                                         const Field&,
                                                         DiagnosticLog*);
-void UnknownWord(const DocValue& at, Slice what,
-                 const std::vector<Slice>& known, DiagnosticLog* log);
+void ReportUnknownWord(const DocValue& at, Slice what,
+                       const std::vector<Slice>& known, DiagnosticLog* log);
 
-std::string JsonQuantity(Dimension dimension, bool range);
-std::string JsonInteger(const Field& field);
-std::string JsonChoice(const std::vector<Slice>& words);
-std::string JsonStrings(const std::vector<Slice>& words);
+std::string QuantitySchema(Dimension dimension, bool range);
+std::string IntegerSchema(const Field& field);
+std::string ChoiceSchema(const std::vector<Slice>& words);
+std::string StringListSchema(const std::vector<Slice>& words);
 
 // --- Scalars ---------------------------------------------------------------
 
@@ -76,7 +76,7 @@ constexpr std::int64_t LargestOf() {
 }
 
 template <Dimension kDimension, typename T>
-struct Quantity {
+struct QuantityCodec {
   using Type = T;
   static constexpr Slice kType =
       kDimension == Dimension::kDuration    ? "duration"
@@ -95,17 +95,17 @@ struct Quantity {
     return Quoted(FormatQuantity(static_cast<std::int64_t>(value), kDimension));
   }
   static std::string Json(const Field&) {
-    return JsonQuantity(kDimension, false);
+    return QuantitySchema(kDimension, false);
   }
 };
-using DurationCodec = Quantity<Dimension::kDuration, Nanos>;
-using SizeCodec = Quantity<Dimension::kSize, std::uint64_t>;
-using ShareCodec = Quantity<Dimension::kShare, Ppm>;
-using RateErrorCodec = Quantity<Dimension::kRateError, std::int64_t>;
-using BandwidthCodec = Quantity<Dimension::kBandwidth, std::uint64_t>;
+using DurationCodec = QuantityCodec<Dimension::kDuration, Nanos>;
+using SizeCodec = QuantityCodec<Dimension::kSize, std::uint64_t>;
+using ShareCodec = QuantityCodec<Dimension::kShare, Ppm>;
+using RateErrorCodec = QuantityCodec<Dimension::kRateError, std::int64_t>;
+using BandwidthCodec = QuantityCodec<Dimension::kBandwidth, std::uint64_t>;
 
 template <Dimension kDimension, typename T>
-struct QuantityRange {
+struct QuantityRangeCodec {
   using Type = Range<T>;
   static constexpr Slice kType =
       kDimension == Dimension::kDuration ? "duration range"
@@ -124,12 +124,13 @@ struct QuantityRange {
                               kDimension));
   }
   static std::string Json(const Field&) {
-    return JsonQuantity(kDimension, true);
+    return QuantitySchema(kDimension, true);
   }
 };
-using DurationRangeCodec = QuantityRange<Dimension::kDuration, Nanos>;
-using SizeRangeCodec = QuantityRange<Dimension::kSize, std::uint64_t>;
-using RateErrorRangeCodec = QuantityRange<Dimension::kRateError, std::int64_t>;
+using DurationRangeCodec = QuantityRangeCodec<Dimension::kDuration, Nanos>;
+using SizeRangeCodec = QuantityRangeCodec<Dimension::kSize, std::uint64_t>;
+using RateErrorRangeCodec =
+    QuantityRangeCodec<Dimension::kRateError, std::int64_t>;
 
 template <typename T>
 struct CountCodec {
@@ -147,7 +148,7 @@ struct CountCodec {
   static std::optional<std::string> Write(const T& value) {
     return absl::StrCat(value);
   }
-  static std::string Json(const Field& field) { return JsonInteger(field); }
+  static std::string Json(const Field& field) { return IntegerSchema(field); }
 };
 using Count32 = CountCodec<std::uint32_t>;
 using Count64 = CountCodec<std::uint64_t>;
@@ -203,7 +204,7 @@ struct ChoiceCodec {
     return Quoted(NameOf(value));
   }
   static std::string Json(const Field&) {
-    return JsonChoice(NamesOf<E>().ImplementedNames());
+    return ChoiceSchema(NamesOf<E>().ImplementedNames());
   }
 };
 
@@ -231,7 +232,7 @@ struct FlagSetCodec {
         flags.*one.flag = true;
         found = true;
       }
-      if (!found) UnknownWord(*word, names.what, Words(), log);
+      if (!found) ReportUnknownWord(*word, names.noun, Words(), log);
     }
     *out = flags;
   }
@@ -242,12 +243,12 @@ struct FlagSetCodec {
     }
     return QuotedList(words);
   }
-  static std::string Json(const Field&) { return JsonStrings(Words()); }
+  static std::string Json(const Field&) { return StringListSchema(Words()); }
 };
 
 // An optional value: unset means that the key is not written.
 template <typename C>
-struct Maybe {
+struct OptionalCodec {
   using Type = std::optional<typename C::Type>;
   static constexpr Slice kType = C::kType;
   static constexpr bool kTextual = C::kTextual;
@@ -280,15 +281,15 @@ struct MemberTraits<T C::*> {
 // path gives the object itself. A step may also be a function object that
 // returns a reference.
 template <typename Object>
-Object& Follow(Object& object) {
+Object& FollowMemberPath(Object& object) {
   return object;  // NOLINT(bugprone-return-const-ref-from-parameter)
 }
 template <auto kFirst, auto... kRest, typename Object>
-auto& Follow(Object& object) {
+auto& FollowMemberPath(Object& object) {
   if constexpr (sizeof...(kRest) == 0) {
     return std::invoke(kFirst, object);
   } else {
-    return Follow<kRest...>(std::invoke(kFirst, object));
+    return FollowMemberPath<kRest...>(std::invoke(kFirst, object));
   }
 }
 
@@ -301,8 +302,9 @@ struct PathRoot {
 // See Field::assign.
 template <typename Object, auto... kPath>
 bool AssignMember(const void* from, void* to) {
-  const auto& source = Follow<kPath...>(*static_cast<const Object*>(from));
-  auto& target = Follow<kPath...>(*static_cast<Object*>(to));
+  const auto& source =
+      FollowMemberPath<kPath...>(*static_cast<const Object*>(from));
+  auto& target = FollowMemberPath<kPath...>(*static_cast<Object*>(to));
   if (target == source) return false;
   target = source;
   return true;
@@ -315,20 +317,22 @@ Field ValueIn(Slice key, Slice about, Slice example = "") {
   Field f;
   f.key = key;
   f.type = Codec::kType;
-  f.textual = Codec::kTextual;
-  f.about = about;
+  f.is_toml_string = Codec::kTextual;
+  f.description = about;
   f.example = example;
   // A share is at most 100%, unless the field sets other bounds.
-  if (Codec::kType == ShareCodec::kType) f.bounds.high = kAlways;
+  if (Codec::kType == ShareCodec::kType) f.bounds.high = kAlwaysPpm;
   f.read = [](const DocValue& value, const Field& field, void* object,
               DiagnosticLog* log) {
-    Codec::Read(value, field, &Follow<kPath...>(*static_cast<Object*>(object)),
+    Codec::Read(value, field,
+                &FollowMemberPath<kPath...>(*static_cast<Object*>(object)),
                 log);
   };
   f.write = [](const void* object) {
-    return Codec::Write(Follow<kPath...>(*static_cast<const Object*>(object)));
+    return Codec::Write(
+        FollowMemberPath<kPath...>(*static_cast<const Object*>(object)));
   };
-  f.json = [](const Field& field) { return Codec::Json(field); };
+  f.json_schema = [](const Field& field) { return Codec::Json(field); };
   if constexpr (sizeof...(kPath) > 0) f.assign = AssignMember<Object, kPath...>;
   return f;
 }
@@ -341,15 +345,16 @@ Field Value(Slice key, Slice about, Slice example = "") {
 
 // Makes a Field whose codec reads and writes the whole object.
 template <typename Codec>
-Field Whole(Slice key, Slice about, Slice example = "") {
+Field WholeObjectField(Slice key, Slice about, Slice example = "") {
   return ValueIn<typename Codec::Type, Codec>(key, about, example);
 }
 
-// A nested table. An optional member is created when `enter` is called.
+// A nested table. An optional member is created when `find_or_create` is
+// called.
 template <auto... kPath>
 Field SubTable(Slice key, const Table& (*table)()) {
   using Object = typename PathRoot<kPath...>::Class;
-  using Member = std::remove_reference_t<decltype(Follow<kPath...>(
+  using Member = std::remove_reference_t<decltype(FollowMemberPath<kPath...>(
       std::declval<Object&>()))>;
   Field f;
   f.key = key;
@@ -360,21 +365,22 @@ Field SubTable(Slice key, const Table& (*table)()) {
                   m.emplace();
                   m.has_value();
                 }) {
-    f.enter = [](void* object) -> void* {
-      Member& member = Follow<kPath...>(*static_cast<Object*>(object));
+    f.find_or_create = [](void* object) -> void* {
+      Member& member =
+          FollowMemberPath<kPath...>(*static_cast<Object*>(object));
       return member ? &*member : &member.emplace();
     };
     f.find = [](const void* object) -> const void* {
       const Member& member =
-          Follow<kPath...>(*static_cast<const Object*>(object));
+          FollowMemberPath<kPath...>(*static_cast<const Object*>(object));
       return member ? &*member : nullptr;
     };
   } else {
-    f.enter = [](void* object) -> void* {
-      return &Follow<kPath...>(*static_cast<Object*>(object));
+    f.find_or_create = [](void* object) -> void* {
+      return &FollowMemberPath<kPath...>(*static_cast<Object*>(object));
     };
     f.find = [](const void* object) -> const void* {
-      return &Follow<kPath...>(*static_cast<const Object*>(object));
+      return &FollowMemberPath<kPath...>(*static_cast<const Object*>(object));
     };
   }
   return f;
@@ -387,18 +393,20 @@ Field Rows(Slice key, const Table& (*table)(), Slice about) {
   Field f;
   f.key = key;
   f.type = "array of tables";
-  f.about = about;
+  f.description = about;
   f.form = Field::Form::kRows;
   f.table = table;
   f.assign = AssignMember<Object, kPath...>;
-  f.append = [](void* object) -> void* {
-    return &Follow<kPath...>(*static_cast<Object*>(object)).emplace_back();
+  f.append_row = [](void* object) -> void* {
+    return &FollowMemberPath<kPath...>(*static_cast<Object*>(object))
+                .emplace_back();
   };
-  f.count = [](const void* object) {
-    return Follow<kPath...>(*static_cast<const Object*>(object)).size();
+  f.row_count = [](const void* object) {
+    return FollowMemberPath<kPath...>(*static_cast<const Object*>(object))
+        .size();
   };
-  f.row = [](const void* object, std::size_t i) -> const void* {
-    return &Follow<kPath...>(*static_cast<const Object*>(object))[i];
+  f.row_at = [](const void* object, std::size_t i) -> const void* {
+    return &FollowMemberPath<kPath...>(*static_cast<const Object*>(object))[i];
   };
   return f;
 }
@@ -412,17 +420,18 @@ const void* DefaultOf() {
 // A table for the struct `S` that Dump() writes under its own [header].
 template <typename S>
 Table Section(Slice about, std::vector<Field> fields) {
-  return {
-      .about = about, .fields = std::move(fields), .defaults = DefaultOf<S>};
+  return {.description = about,
+          .fields = std::move(fields),
+          .defaults = DefaultOf<S>};
 }
 
 // A table for the struct `S` that Dump() writes as { key = value, ... }.
 template <typename S>
 Table InlineTable(Slice about, std::vector<Field> fields,
-                  decltype(Table::finish) finish = nullptr) {
+                  decltype(Table::validate) finish = nullptr) {
   Table table = Section<S>(about, std::move(fields));
   table.style = TableStyle::kInline;
-  table.finish = finish;
+  table.validate = finish;
   return table;
 }
 

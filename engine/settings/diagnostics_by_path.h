@@ -46,7 +46,7 @@ class DiagnosticsByPath {
     return settings::IsWritten(document_, path);
   }
   // True iff a --set wrote the path.
-  bool IsSetting(Slice path) const {
+  bool IsFromSetFlag(Slice path) const {
     return IsWritten(path) && Locate(document_, path).span.source != 0;
   }
   // The one-based line of a path, for references in messages.

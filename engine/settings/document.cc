@@ -96,14 +96,14 @@ bool IsWritten(const DocValue& root, Slice path) {
 }
 
 void DiagnosticLog::Error(Span span, std::string message, std::string help) {
-  if (full()) return Drop();
+  if (full()) return CountDroppedError();
   ++errors_;
   entries_.push_back(
       {Severity::kError, span, std::move(message), std::move(help)});
 }
 
 void DiagnosticLog::Warning(Span span, std::string message, std::string help) {
-  if (warnings_ >= kMax) return;
+  if (warnings_ >= kMaxPerSeverity) return;
   ++warnings_;
   entries_.push_back(
       {Severity::kWarning, span, std::move(message), std::move(help)});

@@ -88,13 +88,13 @@ class DiagnosticLog {
   bool has_errors() const { return errors_ > 0; }
   // True if the limit of errors is reached. Further errors are only counted.
   // Warnings have a separate limit.
-  bool full() const { return errors_ >= kMax; }
+  bool full() const { return errors_ >= kMaxPerSeverity; }
   std::size_t dropped() const { return dropped_; }
-  void Drop() { ++dropped_; }
-  const std::vector<Entry>& all() const { return entries_; }
+  void CountDroppedError() { ++dropped_; }
+  const std::vector<Entry>& entries() const { return entries_; }
 
  private:
-  static constexpr std::size_t kMax = 100;
+  static constexpr std::size_t kMaxPerSeverity = 100;
 
   std::vector<Entry> entries_;
   std::size_t errors_ = 0;

@@ -32,7 +32,7 @@ std::string InlineText(const Table& table, const void* object,
       parts.push_back(absl::StrCat(KeyText(field.key), " = ", *text));
     }
   }
-  return InBraces(parts);
+  return InlineTableText(parts);
 }
 
 // Returns the part of `standard` with which the nested table `field` is
@@ -47,14 +47,14 @@ std::optional<std::string> FieldText(const Field& field, const void* object,
                                      const void* standard) {
   const bool all = standard == nullptr;
   if (field.form == Field::Form::kRows) {
-    if (field.count(object) == 0) {
+    if (field.row_count(object) == 0) {
       return all ? std::optional<std::string>("[]") : std::nullopt;
     }
     const Table& table = field.table();
     std::string out = "[\n";
-    for (std::size_t i = 0; i < field.count(object); ++i) {
+    for (std::size_t i = 0; i < field.row_count(object); ++i) {
       absl::StrAppend(&out, "  ",
-                      InlineText(table, field.row(object, i),
+                      InlineText(table, field.row_at(object, i),
                                  all ? nullptr : table.defaults()),
                       ",\n");
     }

@@ -21,12 +21,12 @@ namespace wringer::settings {
 struct EnumName {
   Slice name;
   // For the reference page; if not `implemented`, what to use instead.
-  Slice about;
+  Slice description;
   bool implemented = true;
 };
 
 struct EnumNames {
-  Slice what;  // noun for messages: "storage engine"
+  Slice noun;  // noun for messages: "storage engine"
   std::span<const EnumName> choices;
 
   const EnumName& at(std::size_t i) const { return choices[i]; }
@@ -61,7 +61,7 @@ struct FlagName {
 };
 template <typename T>
 struct FlagNames {
-  Slice what;
+  Slice noun;
   std::span<const FlagName<T>> flags;
 };
 template <typename T>

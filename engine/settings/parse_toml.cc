@@ -33,7 +33,7 @@ Span SpanOf(const toml::source_region& region, std::uint32_t source) {
   return span;
 }
 
-std::string Written(const toml::node& node) {
+std::string NodeAsToml(const toml::node& node) {
   std::ostringstream out;
   node.visit(
       [&out](const auto& value) { out << toml::default_formatter(value); });
@@ -45,7 +45,8 @@ std::string FloatText(const toml::node& node) {
   std::ostringstream out;
   out.precision(15);
   out << node.as_floating_point()->get();
-  return out.str().find('.') == std::string::npos ? Written(node) : out.str();
+  return out.str().find('.') == std::string::npos ? NodeAsToml(node)
+                                                  : out.str();
 }
 
 DocValue Convert(const toml::node& node, std::uint32_t source);
@@ -97,7 +98,7 @@ DocValue Convert(const toml::node& node, std::uint32_t source) {
       break;
     default:
       out.kind = DocValue::Kind::kDate;
-      out.text = Written(node);
+      out.text = NodeAsToml(node);
       break;
   }
   return out;

@@ -41,11 +41,11 @@ struct Field {
   Slice key;
   Form form = Form::kValue;
   Slice type;  // "duration", for the reference page
-  Slice about;
+  Slice description;
   Slice example;  // as written after the `=`; empty: the default
   Bounds bounds;
   bool required = false;
-  bool textual = false;  // a TOML string: --set need not quote it
+  bool is_toml_string = false;  // a TOML string: --set need not quote it
   std::uint64_t kinds = ~std::uint64_t{0};  // see Table::kinds_of
 
   // For kValue. `read` stores the value in `object` or logs an error; `write`
@@ -53,7 +53,7 @@ struct Field {
   void (*read)(const DocValue&, const Field&, void* object,
                DiagnosticLog*) = nullptr;
   std::optional<std::string> (*write)(const void* object) = nullptr;
-  std::string (*json)(const Field&) = nullptr;
+  std::string (*json_schema)(const Field&) = nullptr;
 
   // For kValue and kRows. Copies the member from one object to another, and
   // returns true if that has changed it. Null if the key has no member.
@@ -61,14 +61,14 @@ struct Field {
 
   // kTable, kRows
   const Table& (*table)() = nullptr;
-  // For kTable: both return the member. If it is an unset optional, `enter`
-  // creates it and `find` returns null.
-  void* (*enter)(void* object) = nullptr;
+  // For kTable: both return the member. If it is an unset optional,
+  // `find_or_create` creates it and `find` returns null.
+  void* (*find_or_create)(void* object) = nullptr;
   const void* (*find)(const void* object) = nullptr;
   // kRows
-  void* (*append)(void* object) = nullptr;
-  std::size_t (*count)(const void* object) = nullptr;
-  const void* (*row)(const void* object, std::size_t i) = nullptr;
+  void* (*append_row)(void* object) = nullptr;
+  std::size_t (*row_count)(const void* object) = nullptr;
+  const void* (*row_at)(const void* object, std::size_t i) = nullptr;
 
   Field& Between(std::int64_t low, std::int64_t high) {
     bounds.low = low;
@@ -87,14 +87,14 @@ struct Field {
     required = true;
     return *this;
   }
-  Field& For(std::uint64_t only) {
+  Field& OnlyForKinds(std::uint64_t only) {
     kinds = only;
     return *this;
   }
 };
 
 struct Table {
-  Slice about = {};
+  Slice description = {};
   TableStyle style = TableStyle::kSection;
   std::vector<Field> fields = {};  // in the order of the dump
   // A default-constructed object.
@@ -105,7 +105,8 @@ struct Table {
   std::uint64_t (*kinds_of_object)(const void* object) = nullptr;
   const EnumNames& (*kind_names)() = nullptr;
   // Checks across the keys of one object, after all were read.
-  void (*finish)(const DocValue& table, void* object, DiagnosticLog*) = nullptr;
+  void (*validate)(const DocValue& table, void* object,
+                   DiagnosticLog*) = nullptr;
 
   // Returns the field `key` for rows of these `kinds`; null if there is none.
   const Field* Find(Slice key, std::uint64_t kinds = ~std::uint64_t{0}) const;

@@ -21,7 +21,7 @@ bool IsLetter(char c) {
 }
 
 // The byte at which the n-th character (from 1) of a line begins.
-std::size_t ByteOf(Slice line, std::uint32_t column) {
+std::size_t ByteOffsetOfColumn(Slice line, std::uint32_t column) {
   std::uint32_t seen = 0;
   for (std::size_t i = 0; i < line.size(); ++i) {
     seen += IsUtf8Continuation(line[i]) ? 0u : 1u;
@@ -30,7 +30,7 @@ std::size_t ByteOf(Slice line, std::uint32_t column) {
   return line.size();
 }
 
-std::uint32_t CharsIn(Slice text) {
+std::uint32_t CountUtf8Chars(Slice text) {
   std::uint32_t n = 0;
   for (char c : text) {
     n += IsUtf8Continuation(c) ? 0u : 1u;
@@ -73,7 +73,8 @@ std::string BareWordHelp(Slice word) {
 }
 
 // The first line before line `before` that defines `name`; 0 if there is none.
-std::uint32_t FirstLineOf(Slice text, Slice name, std::uint32_t before) {
+std::uint32_t FirstDefinitionLine(Slice text, Slice name,
+                                  std::uint32_t before) {
   std::uint32_t line = 0;
   for (Slice at : absl::StrSplit(text, '\n')) {
     if (++line >= before) break;
@@ -93,7 +94,7 @@ std::uint32_t FirstLineOf(Slice text, Slice name, std::uint32_t before) {
 std::string DuplicateHelp(Slice text, const SyntaxError& error) {
   const std::vector<std::string> parts = absl::StrSplit(error.message, '\'');
   const Slice name = parts.size() > 1 ? Slice(parts[1]) : Slice();
-  const std::uint32_t first = FirstLineOf(text, name, error.span.line);
+  const std::uint32_t first = FirstDefinitionLine(text, name, error.span.line);
   const std::string where =
       first > 0 ? absl::StrCat("`", name, "` was first defined on line ", first)
                 : absl::StrCat("`", name, "` is already defined");
@@ -139,7 +140,7 @@ constexpr SyntaxHint kSyntaxHints[] = {
 
 void ExplainSyntax(Slice text, SyntaxError* error) {
   const Slice line = LineOf(text, error->span.line);
-  const std::size_t at = ByteOf(line, error->span.column);
+  const std::size_t at = ByteOffsetOfColumn(line, error->span.column);
   if (absl::StrContains(error->message, "cannot redefine")) {
     error->help = DuplicateHelp(text, *error);
     return;
@@ -161,8 +162,8 @@ void ExplainSyntax(Slice text, SyntaxError* error) {
     error->help = BareWordHelp(token.text);
   }
   if (!error->help.empty()) {
-    error->span.column = CharsIn(line.substr(0, token.begin)) + 1;
-    error->span.length = CharsIn(token.text);
+    error->span.column = CountUtf8Chars(line.substr(0, token.begin)) + 1;
+    error->span.length = CountUtf8Chars(token.text);
     return;
   }
   const std::string lower = absl::AsciiStrToLower(error->message);

@@ -67,7 +67,7 @@ std::string QuotedList(const std::vector<std::string>& words) {
       "]");
 }
 
-std::string InBraces(const std::vector<std::string>& parts) {
+std::string InlineTableText(const std::vector<std::string>& parts) {
   if (parts.empty()) return "{}";
   return absl::StrCat("{ ", absl::StrJoin(parts, ", "), " }");
 }
@@ -94,7 +94,7 @@ std::string ValueText(const DocValue& value) {
         parts.push_back(
             absl::StrCat(KeyText(entry.key), " = ", ValueText(entry.value)));
       }
-      return InBraces(parts);
+      return InlineTableText(parts);
   }
   return "";
 }

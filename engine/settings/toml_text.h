@@ -19,7 +19,7 @@ std::string KeyText(Slice key);
 // ["a", "b"]
 std::string QuotedList(const std::vector<std::string>& words);
 // Joins parts such as "a = 1" into an inline table: { a = 1, b = 2 }.
-std::string InBraces(const std::vector<std::string>& parts);
+std::string InlineTableText(const std::vector<std::string>& parts);
 // Formats any value on one line.
 std::string ValueText(const DocValue& value);
 

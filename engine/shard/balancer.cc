@@ -35,13 +35,14 @@ class Plan {
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       Total& total = totals_[rows_[i].group];
       total.bytes += loads[i].load.bytes;
-      total.requests += loads[i].load.requests;
+      total.requests += loads[i].load.requests_per_second;
     }
   }
 
   std::optional<Command> Next() const {
     if (auto split = Split()) return split;
-    if (auto move = Move(&Total::requests, &Load::requests, options_.hot)) {
+    if (auto move =
+            Move(&Total::requests, &Load::requests_per_second, options_.hot)) {
       return move;
     }
     if (auto move = Move(&Total::bytes, &Load::bytes, options_.split_above)) {
@@ -59,14 +60,15 @@ class Plan {
       // A busy shard with more than half of its group's requests is split:
       // moving it whole would only make another group equally busy.
       const std::uint64_t all = totals_.at(rows_[i].group).requests;
-      const bool hot = load.requests > options_.hot && load.requests > all / 2;
-      if (hot && load.median_request > rows_[i].keys.begin) {
+      const bool hot = load.requests_per_second > options_.hot &&
+                       load.requests_per_second > all / 2;
+      if (hot && load.median_request_key > rows_[i].keys.begin) {
         return Command{.kind = Command::Kind::kSplit,
-                       .key = load.median_request};
+                       .key = load.median_request_key};
       }
-      if (large && load.median_record > rows_[i].keys.begin) {
+      if (large && load.median_record_key > rows_[i].keys.begin) {
         return Command{.kind = Command::Kind::kSplit,
-                       .key = load.median_record};
+                       .key = load.median_record_key};
       }
     }
     return std::nullopt;
@@ -110,7 +112,7 @@ class Plan {
   // busiest and the least busy group to more than `hot`. A later decision would
   // undo such a move.
   bool KeepsRequestsEven(std::size_t shard, GroupId to) const {
-    const std::uint64_t requests = loads_[shard].load.requests;
+    const std::uint64_t requests = loads_[shard].load.requests_per_second;
     const auto gap = [&](std::uint64_t moved) {
       std::uint64_t low = ~std::uint64_t{0};
       std::uint64_t high = 0;
@@ -183,7 +185,7 @@ class NodeChooser {
              const NodeState* const state = Find(other);
              return other != without && other != place.node &&
                     state != nullptr && !state->dead &&
-                    state->place.zone == place.zone;
+                    state->location.zone == place.zone;
            });
   }
 
@@ -192,16 +194,16 @@ class NodeChooser {
   const NodeState* Best(const GroupMembers& group, NodeId old) const {
     const std::vector<NodeId>& target = group.Target();
     const auto rank = [&](const NodeState& node) {
-      const auto replicas = replicas_.find(node.place.node);
-      return std::tuple(ZoneTaken(group, old, node.place),
+      const auto replicas = replicas_.find(node.location.node);
+      return std::tuple(ZoneTaken(group, old, node.location),
                         replicas == replicas_.end() ? 0 : replicas->second,
-                        node.place.node);
+                        node.location.node);
     };
     const NodeState* best = nullptr;
     for (const NodeState& node : nodes_) {
       const bool free =
           !node.dead && std::find(target.begin(), target.end(),
-                                  node.place.node) == target.end();
+                                  node.location.node) == target.end();
       if (free && (best == nullptr || rank(node) < rank(*best))) best = &node;
     }
     return best;
@@ -219,7 +221,7 @@ class NodeChooser {
   const NodeState* Find(NodeId node) const {
     const auto state = std::find_if(
         nodes_.begin(), nodes_.end(),
-        [node](const auto& one) { return one.place.node == node; });
+        [node](const auto& one) { return one.location.node == node; });
     return state == nodes_.end() ? nullptr : &*state;
   }
 
@@ -240,7 +242,7 @@ std::optional<GroupMembers> NextReplacement(
       if (!chooser.Dead(node)) continue;
       const NodeState* const best = chooser.Best(group, node);
       if (best == nullptr) continue;
-      return NodeChooser::Replaced(group, node, best->place.node);
+      return NodeChooser::Replaced(group, node, best->location.node);
     }
   }
   for (const GroupMembers& group : groups) {
@@ -248,12 +250,12 @@ std::optional<GroupMembers> NextReplacement(
     for (const NodeId node : group.members) {
       const NodeState* const state = chooser.Find(node);
       if (state == nullptr || state->dead) continue;
-      if (!chooser.ZoneTaken(group, node, state->place)) continue;
+      if (!chooser.ZoneTaken(group, node, state->location)) continue;
       const NodeState* const best = chooser.Best(group, node);
-      if (best == nullptr || chooser.ZoneTaken(group, node, best->place)) {
+      if (best == nullptr || chooser.ZoneTaken(group, node, best->location)) {
         continue;
       }
-      return NodeChooser::Replaced(group, node, best->place.node);
+      return NodeChooser::Replaced(group, node, best->location.node);
     }
   }
   return std::nullopt;

@@ -52,7 +52,7 @@ struct NodeLocation {
   bool operator==(const NodeLocation&) const = default;
 };
 struct NodeState {
-  NodeLocation place;
+  NodeLocation location;
   bool dead = false;
 };
 

@@ -15,8 +15,8 @@ std::uint64_t DigestOf(Slice key, bool tombstone, OpId tag, Slice value,
 }
 
 void ReadImport(Reader& in, Change* change) {
-  change->term = in.As<Term>();
-  change->part = in.Varint();
+  change->term = in.ReadId<Term>();
+  change->part_number = in.Varint();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     Record& record = change->records.emplace_back();
     record.key = in.String();
@@ -25,9 +25,9 @@ void ReadImport(Reader& in, Change* change) {
     if (form > 6 || (form & 3) == 3 || form == 5) in.Fail();
     record.tombstone = form == 1;
     record.is_record = (form & 2) != 0;
-    record.tag = in.As<OpId>();
+    record.tag = in.ReadId<OpId>();
     record.value = in.String();
-    if (ends) record.expires = std::int64_t(in.Varint());
+    if (ends) record.expires_at_ms = std::int64_t(in.Varint());
     if (!change->keys.Contains(record.key)) in.Fail();
   }
 }
@@ -41,14 +41,14 @@ std::uint64_t ReadPurgeMark(Reader& in) {
 
 }  // namespace
 
-void Contents::Add(Slice key, bool tombstone, OpId tag, Slice value,
-                   bool is_record, std::int64_t expires) {
+void RangeSummary::Add(Slice key, bool tombstone, OpId tag, Slice value,
+                       bool is_record, std::int64_t expires) {
   ++count;
   digest += DigestOf(key, tombstone, tag, value, is_record, expires);
 }
 
-void Contents::Remove(Slice key, bool tombstone, OpId tag, Slice value,
-                      bool is_record, std::int64_t expires) {
+void RangeSummary::Remove(Slice key, bool tombstone, OpId tag, Slice value,
+                          bool is_record, std::int64_t expires) {
   --count;
   digest -= DigestOf(key, tombstone, tag, value, is_record, expires);
 }
@@ -62,21 +62,21 @@ void EncodeChange(const Change& change, std::string* out) {
   switch (change.kind) {
     case Change::Kind::kImport:
       writer.Id(change.term);
-      writer.Varint(change.part);
+      writer.Varint(change.part_number);
       writer.Varint(change.records.size());
       for (const Record& record : change.records) {
         writer.Bytes(record.key);
         const int type = record.tombstone ? 1 : record.is_record ? 2 : 0;
-        const bool ends = record.expires != 0;
+        const bool ends = record.expires_at_ms != 0;
         writer.U8(std::uint8_t(type + (ends ? 4 : 0)));
         writer.Id(record.tag);
         writer.Bytes(record.value);
-        if (ends) writer.Varint(std::uint64_t(record.expires));
+        if (ends) writer.Varint(std::uint64_t(record.expires_at_ms));
       }
       return;
     case Change::Kind::kGrant:
-      writer.Varint(change.contents.count);
-      writer.U64(change.contents.digest);
+      writer.Varint(change.summary.count);
+      writer.U64(change.summary.digest);
       if (change.purge_mark > 0) writer.Varint(change.purge_mark);
       return;
     case Change::Kind::kFreeze:
@@ -94,7 +94,7 @@ absl::Status DecodeChange(Slice bytes, Change* change) {
   change->kind = Change::Kind(kind);
   change->keys.begin = in.String();
   change->keys.end = in.String();
-  change->epoch = in.As<ShardEpoch>();
+  change->epoch = in.ReadId<ShardEpoch>();
   const KeyRange& keys = change->keys;
   if (!keys.end.empty() && keys.begin >= keys.end) in.Fail();
   switch (change->kind) {
@@ -102,12 +102,12 @@ absl::Status DecodeChange(Slice bytes, Change* change) {
       ReadImport(in, change);
       break;
     case Change::Kind::kGrant:
-      change->contents.count = in.Varint();
-      change->contents.digest = in.U64();
+      change->summary.count = in.Varint();
+      change->summary.digest = in.U64();
       change->purge_mark = ReadPurgeMark(in);
       break;
     case Change::Kind::kFreeze:
-      change->to = in.As<GroupId>();
+      change->to = in.ReadId<GroupId>();
       break;
     case Change::Kind::kDrop:
       break;
@@ -130,7 +130,7 @@ void EncodeChangeResult(const ChangeResult& result, std::string* out) {
 
 absl::Status DecodeChangeResult(Slice bytes, ChangeResult* result) {
   Reader in(bytes);
-  result->status = in.Enum(ChangeResult::Status::kContentsDiffer);
+  result->status = in.Enum(ChangeResult::Status::kSummaryMismatch);
   result->more = in.Bool();
   result->purge_mark = ReadPurgeMark(in);
   return in.Finish("result of a change");

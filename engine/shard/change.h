@@ -29,7 +29,7 @@ namespace wringer::shard {
 
 // One import is one log entry. No more records are added to it once it has at
 // least this many bytes.
-inline constexpr std::size_t kPartBytes = 256 << 10;
+inline constexpr std::size_t kImportPartBytes = 256 << 10;
 // How many records one drop removes.
 inline constexpr std::size_t kDropBatchRecords = 1000;
 
@@ -39,14 +39,14 @@ struct Record {
   bool tombstone = false;
   OpId tag;
   std::string value;
-  bool is_record = false;    // `value` is an encoded record of fields
-  std::int64_t expires = 0;  // expiry time in ms since 1970; 0: never
+  bool is_record = false;          // `value` is an encoded record of fields
+  std::int64_t expires_at_ms = 0;  // expiry time in ms since 1970; 0: never
   bool operator==(const Record&) const = default;
 };
 
 // Summary of the records of a range. It depends on the set of records only, not
 // on their order or their positions in a log.
-struct Contents {
+struct RangeSummary {
   std::uint64_t count = 0;
   std::uint64_t digest = 0;
 
@@ -54,11 +54,11 @@ struct Contents {
            std::int64_t expires = 0);
   void Remove(Slice key, bool tombstone, OpId tag, Slice value, bool is_record,
               std::int64_t expires = 0);
-  void Merge(const Contents& other) {
+  void Merge(const RangeSummary& other) {
     count += other.count;
     digest += other.digest;
   }
-  bool operator==(const Contents&) const = default;
+  bool operator==(const RangeSummary&) const = default;
 };
 
 struct Change {
@@ -75,10 +75,10 @@ struct Change {
   // move again uses a greater term; later parts from the older mover are
   // refused.
   Term term{};
-  std::uint64_t part = 0;
+  std::uint64_t part_number = 0;
   std::vector<Record> records{};
-  GroupId to{};         // kFreeze: the group that gets the range
-  Contents contents{};  // kGrant: summary of the frozen range
+  GroupId to{};            // kFreeze: the group that gets the range
+  RangeSummary summary{};  // kGrant: summary of the frozen range
   // kGrant: the old owner's ChangeResult::purge_mark. The new owner adds it to
   // its own, so that an absent key never gets a tag again that it had before a
   // purge (wire::AbsentTag). This needs no new format: wringerd moves no
@@ -92,14 +92,14 @@ struct ChangeResult {
     kDone = 0,
     kAlreadyDone = 1,  // done before, or outdated: nothing was changed
     kRefused = 2,      // not possible in this state of the range
-    // kGrant: the group's records do not match `contents`, for example because
+    // kGrant: the group's records do not match `summary`, for example because
     // the old owner has purged a tombstone. The group then deletes them, so
     // that the move can begin again. As with `purge_mark`, this needs no new
     // format.
-    kContentsDiffer = 3,
+    kSummaryMismatch = 3,
   };
   Status status = Status::kDone;
-  // kDrop, kContentsDiffer: records are left to delete; send the change again.
+  // kDrop, kSummaryMismatch: records are left to delete; send the change again.
   bool more = false;
   // kFreeze: the number from which the group derives the tag of absent keys.
   std::uint64_t purge_mark = 0;

@@ -13,7 +13,7 @@
 namespace wringer::shard {
 namespace {
 
-constexpr Slice kHeadKey = "cluster";
+constexpr Slice kClusterRecordKey = "cluster";
 constexpr Slice kGroupPrefix = "group/";
 constexpr Slice kRowPrefix = "shard/";
 constexpr std::uint8_t kFormat = 1;
@@ -27,13 +27,13 @@ std::string EncodeRow(const Row& row) {
   Writer writer(&bytes);
   writer.Bytes(row.keys.end);
   writer.Id(row.group);
-  writer.Id(row.since);
+  writer.Id(row.since_epoch);
   writer.Flush();
   return bytes;
 }
 
-std::string EncodeHead(ShardEpoch last, bool paused,
-                       const std::vector<Task>& tasks) {
+std::string EncodeClusterRecord(ShardEpoch last, bool paused,
+                                const std::vector<Task>& tasks) {
   std::string bytes;
   Writer writer(&bytes);
   writer.U8(kFormat);
@@ -55,22 +55,22 @@ std::string EncodeHead(ShardEpoch last, bool paused,
   return bytes;
 }
 
-bool DecodeHead(Slice bytes, ShardEpoch* last, bool* paused,
-                std::vector<Task>* tasks) {
+bool DecodeClusterRecord(Slice bytes, ShardEpoch* last, bool* paused,
+                         std::vector<Task>* tasks) {
   Reader in(bytes);
   if (in.U8() != kFormat) return false;
-  *last = in.As<ShardEpoch>();
+  *last = in.ReadId<ShardEpoch>();
   *paused = in.Bool();
   for (std::size_t n = in.Count(9); n > 0 && in.ok(); --n) {
     Task& task = tasks->emplace_back();
     task.command.kind = in.Enum(Command::Kind::kMerge);
     task.command.key = in.String();
-    task.command.to = in.As<GroupId>();
-    task.epoch = in.As<ShardEpoch>();
+    task.command.to = in.ReadId<GroupId>();
+    task.epoch = in.ReadId<ShardEpoch>();
     task.keys.begin = in.String();
     task.keys.end = in.String();
-    task.from = in.As<GroupId>();
-    task.to = in.As<GroupId>();
+    task.from = in.ReadId<GroupId>();
+    task.to = in.ReadId<GroupId>();
     task.published = in.Bool();
   }
   return in.done();
@@ -202,7 +202,7 @@ bool Directory::Begin(Task* task) {
       break;
     case Command::Kind::kMerge: {
       const Row& before = *(&row - 1);
-      if (before.since == row.since) {
+      if (before.since_epoch == row.since_epoch) {
         table_.Merge(std::string(row.keys.begin));
         return false;
       }
@@ -249,17 +249,18 @@ void Directory::Finish(ShardEpoch epoch) {
 
 // ---- storage in group 1 ----
 
-txn::Batch Directory::ChangeFrom(const Directory& before, OpId op) const {
+txn::Batch Directory::DiffBatchFrom(const Directory& before, OpId op) const {
   txn::Batch batch;
   batch.expects.push_back(
-      {.key = std::string(kHeadKey), .tag = before.version_});
+      {.key = std::string(kClusterRecordKey), .tag = before.version_});
   const auto put = [&](std::string key, std::string value) {
     batch.ops.push_back({.kind = txn::Op::Kind::kPut,
                          .op = op,
                          .key = std::move(key),
                          .value = std::move(value)});
   };
-  put(std::string(kHeadKey), EncodeHead(last_epoch_, paused_, tasks_));
+  put(std::string(kClusterRecordKey),
+      EncodeClusterRecord(last_epoch_, paused_, tasks_));
   // Write the groups that have changed. A group's row is never removed.
   for (const GroupMembers& group : groups_) {
     const auto& old = before.groups_;
@@ -300,11 +301,11 @@ void DirectoryRead::PrepareRead(Part part, const std::string& from) {
   part_ = part;
   request_ = {};
   if (part != Part::kRows) {
-    request_.keys.emplace_back(kHeadKey);
+    request_.keys.emplace_back(kClusterRecordKey);
     return;
   }
   const KeyRange rows = RangeOfPrefix(kRowPrefix);
-  request_.begin = from.empty() ? std::string(kHeadKey) : from;
+  request_.begin = from.empty() ? std::string(kClusterRecordKey) : from;
   request_.end = rows.end;
   request_.limit = kMaxRows;
 }
@@ -316,8 +317,8 @@ absl::StatusOr<bool> DirectoryRead::OnResponse(
       return absl::DataLossError("no response from the directory");
     }
     const OpId tag = response.items.front().tag;
-    const OpId known =
-        part_ == Part::kHead ? directory_.version_ : next_->version_;
+    const OpId known = part_ == Part::kHead ? directory_.version_
+                                            : partial_directory_->version_;
     if (tag == known) return part_ == Part::kHead ? true : Finish();
     // No directory is stored any more: group 1 was restored from a backup that
     // is older than the first change. Use the initial table again.
@@ -325,21 +326,21 @@ absl::StatusOr<bool> DirectoryRead::OnResponse(
       directory_ = Directory(*initial_shards_);
       return true;
     }
-    next_.emplace();
+    partial_directory_.emplace();
     rows_.clear();
-    paged_ = false;
+    has_multiple_pages_ = false;
     PrepareRead(Part::kRows);
     return false;
   }
   for (const txn::ReadItem& item : response.items) {
     WR_RETURN_IF_ERROR(ParseRow(item));
   }
-  if (response.more) {
-    paged_ = true;
-    PrepareRead(Part::kRows, response.next);
+  if (response.has_more) {
+    has_multiple_pages_ = true;
+    PrepareRead(Part::kRows, response.next_key);
     return false;
   }
-  if (!paged_) return Finish();
+  if (!has_multiple_pages_) return Finish();
   PrepareRead(Part::kHeadAgain);
   return false;
 }
@@ -347,10 +348,11 @@ absl::StatusOr<bool> DirectoryRead::OnResponse(
 absl::Status DirectoryRead::ParseRow(const txn::ReadItem& item) {
   const absl::Status damaged = absl::DataLossError(
       absl::StrCat("the directory has a corrupt entry, ", item.key));
-  if (item.key == kHeadKey) {
-    next_->version_ = item.tag;
-    return DecodeHead(item.value, &next_->last_epoch_, &next_->paused_,
-                      &next_->tasks_)
+  if (item.key == kClusterRecordKey) {
+    partial_directory_->version_ = item.tag;
+    return DecodeClusterRecord(item.value, &partial_directory_->last_epoch_,
+                               &partial_directory_->paused_,
+                               &partial_directory_->tasks_)
                ? absl::OkStatus()
                : damaged;
   }
@@ -362,14 +364,14 @@ absl::Status DirectoryRead::ParseRow(const txn::ReadItem& item) {
   Row& row = rows_.emplace_back();
   row.keys.begin = item.key.substr(kRowPrefix.size());
   row.keys.end = in.String();
-  row.group = in.As<GroupId>();
-  row.since = in.As<ShardEpoch>();
+  row.group = in.ReadId<GroupId>();
+  row.since_epoch = in.ReadId<ShardEpoch>();
   return in.done() ? absl::OkStatus() : damaged;
 }
 
 bool DirectoryRead::ParseGroup(const txn::ReadItem& item) {
   std::uint32_t number = 0;
-  GroupMembers& group = next_->groups_.emplace_back();
+  GroupMembers& group = partial_directory_->groups_.emplace_back();
   Reader in(item.value);
   DecodeRow(in, &group);
   if (!in.done() ||
@@ -382,12 +384,13 @@ bool DirectoryRead::ParseGroup(const txn::ReadItem& item) {
 
 absl::StatusOr<bool> DirectoryRead::Finish() {
   // Sort by number, because as text "group/10" is less than "group/2".
-  std::sort(next_->groups_.begin(), next_->groups_.end(),
+  std::sort(partial_directory_->groups_.begin(),
+            partial_directory_->groups_.end(),
             [](const auto& a, const auto& b) { return a.group < b.group; });
   WR_ASSIGN_OR_RETURN(
-      next_->table_,
+      partial_directory_->table_,
       Table::FromRows(std::move(rows_), directory_.table_.placement()));
-  directory_ = *std::move(next_);
+  directory_ = *std::move(partial_directory_);
   return true;
 }
 

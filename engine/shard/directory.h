@@ -109,7 +109,7 @@ class Directory {
 
   // The batch that turns `before`, which was read, into this directory.
   // Everything that it writes gets the tag `op`.
-  txn::Batch ChangeFrom(const Directory& before, OpId op) const;
+  txn::Batch DiffBatchFrom(const Directory& before, OpId op) const;
 
   bool operator==(const Directory&) const = default;
 
@@ -164,8 +164,8 @@ class DirectoryRead {
   const Table* initial_shards_;
   Part part_ = Part::kHead;
   txn::MultiRead request_;
-  bool paged_ = false;
-  std::optional<Directory> next_;  // the part that was read so far
+  bool has_multiple_pages_ = false;
+  std::optional<Directory> partial_directory_;  // the part that was read so far
   std::vector<Row> rows_;
 };
 

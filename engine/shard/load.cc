@@ -33,7 +33,8 @@ void LoadMeter::Measure(const KeyRange& keys, Nanos now, Load* load) const {
   // exact span.
   const Nanos least = latest == kSamples ? 1 * kMillisecond : kWindow / 4;
   const Nanos span = std::max(now - first, least);
-  load->requests = asked.size() * std::uint64_t{kSecond} / std::uint64_t(span);
+  load->requests_per_second =
+      asked.size() * std::uint64_t{kSecond} / std::uint64_t(span);
   if (asked.empty()) return;
   std::sort(asked.begin(), asked.end());
   auto middle = asked.begin() + std::ptrdiff_t(asked.size() / 2);
@@ -41,7 +42,7 @@ void LoadMeter::Measure(const KeyRange& keys, Nanos now, Load* load) const {
   // it.
   middle = std::max(
       middle, std::upper_bound(asked.begin(), asked.end(), Slice(keys.begin)));
-  if (middle != asked.end()) load->median_request = std::string(*middle);
+  if (middle != asked.end()) load->median_request_key = std::string(*middle);
 }
 
 void MedianFinder::Add(Slice key) {
@@ -87,9 +88,9 @@ void EncodeLoads(const std::vector<Load>& loads, std::string* out) {
   writer.Varint(loads.size());
   for (const Load& load : loads) {
     writer.Varint(load.bytes);
-    writer.Varint(load.requests);
-    writer.Bytes(load.median_record);
-    writer.Bytes(load.median_request);
+    writer.Varint(load.requests_per_second);
+    writer.Bytes(load.median_record_key);
+    writer.Bytes(load.median_request_key);
   }
 }
 
@@ -99,9 +100,9 @@ absl::Status DecodeLoads(Slice bytes, std::vector<Load>* loads) {
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     Load& load = loads->emplace_back();
     load.bytes = in.Varint();
-    load.requests = in.Varint();
-    load.median_record = in.String();
-    load.median_request = in.String();
+    load.requests_per_second = in.Varint();
+    load.median_record_key = in.String();
+    load.median_request_key = in.String();
   }
   return in.Finish("loads of shards");
 }

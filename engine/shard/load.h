@@ -16,12 +16,12 @@
 namespace wringer::shard {
 
 struct Load {
-  std::uint64_t bytes = 0;     // size of keys and values, tombstones included
-  std::uint64_t requests = 0;  // per second
+  std::uint64_t bytes = 0;  // size of keys and values, tombstones included
+  std::uint64_t requests_per_second = 0;  // per second
   // The median key of the records, and the median key of the requests; empty if
   // not known.
-  std::string median_record;
-  std::string median_request;
+  std::string median_record_key;
+  std::string median_request_key;
   bool operator==(const Load&) const = default;
 };
 
@@ -29,7 +29,7 @@ struct Load {
 class LoadMeter {
  public:
   void Add(Slice key, Nanos now);
-  // Sets `load->requests` and `load->median_request`.
+  // Sets `load->requests` and `load->median_request_key`.
   void Measure(const KeyRange& keys, Nanos now, Load* load) const;
 
  private:
@@ -60,7 +60,7 @@ class MedianFinder {
 // Encodings, with the type of each field in parentheses:
 //   ranges: count, then per range: begin (bytes) · end (bytes)
 //   loads:  count, then per load: bytes (varint) · requests (varint) ·
-//           median_record (bytes) · median_request (bytes)
+//           median_record_key (bytes) · median_request_key (bytes)
 //
 // Decoding returns kInvalidArgument for anything else.
 void EncodeRanges(const std::vector<KeyRange>& ranges, std::string* out);

@@ -6,7 +6,7 @@
 namespace wringer::shard {
 namespace {
 
-std::vector<NodeId> DecodeAscending(Reader& in) {
+std::vector<NodeId> DecodeSortedNodes(Reader& in) {
   std::vector<NodeId> nodes = DecodeNodes(in);
   const auto not_ascending = std::adjacent_find(
       nodes.begin(), nodes.end(), [](NodeId a, NodeId b) { return a >= b; });
@@ -29,7 +29,7 @@ bool HasLeft(NodeId self, const std::map<NodeId, MembersReply>& responses) {
   };
   for (const auto& [leader, response] : responses) {
     if (response.voters.empty() || has(response.voters) ||
-        has(response.others)) {
+        has(response.non_voters)) {
       continue;
     }
     const auto in_term = std::count_if(
@@ -51,8 +51,8 @@ void EncodeRow(const GroupMembers& row, Writer& out) {
 
 void DecodeRow(Reader& in, GroupMembers* row) {
   row->version = in.Varint();
-  row->members = DecodeAscending(in);
-  row->wanted = DecodeAscending(in);
+  row->members = DecodeSortedNodes(in);
+  row->wanted = DecodeSortedNodes(in);
   if (row->members.empty()) in.Fail();
 }
 
@@ -70,7 +70,7 @@ absl::Status DecodeMembers(Slice bytes, std::vector<GroupMembers>* rows) {
   rows->clear();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     GroupMembers& row = rows->emplace_back();
-    row.group = in.As<GroupId>();
+    row.group = in.ReadId<GroupId>();
     DecodeRow(in, &row);
   }
   return in.Finish("members of groups");
@@ -91,9 +91,9 @@ absl::Status DecodeReports(Slice bytes, std::vector<GroupReport>* reports) {
   reports->clear();
   for (std::size_t n = in.Count(3); n > 0 && in.ok(); --n) {
     GroupReport& report = reports->emplace_back();
-    report.group = in.As<GroupId>();
-    report.term = in.As<Term>();
-    report.voters = DecodeAscending(in);
+    report.group = in.ReadId<GroupId>();
+    report.term = in.ReadId<Term>();
+    report.voters = DecodeSortedNodes(in);
     if (report.voters.empty()) in.Fail();
   }
   return in.Finish("report of a node");
@@ -104,15 +104,15 @@ void EncodeMembersReply(const MembersReply& response, std::string* out) {
   writer.Varint(response.request_id);
   writer.Id(response.term);
   EncodeNodes(response.voters, writer);
-  EncodeNodes(response.others, writer);
+  EncodeNodes(response.non_voters, writer);
 }
 
 absl::Status DecodeMembersReply(Slice bytes, MembersReply* response) {
   Reader in(bytes);
   response->request_id = in.Varint();
-  response->term = in.As<Term>();
-  response->voters = DecodeAscending(in);
-  response->others = DecodeAscending(in);
+  response->term = in.ReadId<Term>();
+  response->voters = DecodeSortedNodes(in);
+  response->non_voters = DecodeSortedNodes(in);
   return in.Finish("members of a group");
 }
 

@@ -70,7 +70,7 @@ struct MembersReply {
   // Set only by the leader, and only if its membership is committed and no
   // change is in progress. Otherwise empty.
   std::vector<NodeId> voters{};
-  std::vector<NodeId> others{};  // get the log but do not vote
+  std::vector<NodeId> non_voters{};  // get the log but do not vote
   bool operator==(const MembersReply&) const = default;
 };
 

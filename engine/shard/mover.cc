@@ -33,11 +33,12 @@ bool Mover::StepIsUrgent() const {
 }
 
 void Mover::BeginPass() {
-  pass_is_small_ = passes_ > 0 && bytes_ < kSmallPassBytes && !copied_again_;
+  pass_is_small_ =
+      passes_ > 0 && pass_bytes_ < kSmallPassBytes && !copy_restarted_;
   ++passes_;
-  began_ = LogIndex();
-  bytes_ = 0;
-  contents_ = {};
+  pass_start_index_ = LogIndex();
+  pass_bytes_ = 0;
+  pass_summary_ = {};
   ContinueReading(move_.keys.begin);
 }
 
@@ -48,48 +49,48 @@ void Mover::ContinueReading(const std::string& from) {
                     .begin = from,
                     .end = move_.keys.end,
                     .limit = part_size_.records(),
-                    .moving_after = after_}};
+                    .changed_after = copy_after_index_}};
 }
 
 void Mover::OnRead(const txn::MultiReadResult& result, LogIndex at) {
   WR_CHECK(step_.kind == Step::Kind::kRead);
-  if (began_ == LogIndex()) began_ = at;
-  contents_.Merge({.count = result.count, .digest = result.digest});
-  more_ = result.more;
-  next_ = result.next;
+  if (pass_start_index_ == LogIndex()) pass_start_index_ = at;
+  pass_summary_.Merge({.count = result.count, .digest = result.digest});
+  more_ = result.has_more;
+  next_key_ = result.next_key;
   // Records are sent in numbered parts. Part 0 is sent even if it is empty,
   // because it tells the new owner to start receiving the range.
-  if (result.items.empty() && part_ > 0) return AfterPart();
+  if (result.items.empty() && next_part_ > 0) return AfterPart();
   PrepareChange(move_.to, Change::Kind::kImport);
   step_.change.term = move_.term;
-  step_.change.part = part_;
+  step_.change.part_number = next_part_;
   for (const txn::ReadItem& item : result.items) {
     // Later passes send deletions, too, because an earlier pass may have sent
     // the value.
     const bool deleted = passes_ > 1 && !item.found;
     if (deleted && WR_MUTANT(kShardForgetsDeletes)) continue;
-    bytes_ += item.key.size() + item.value.size();
+    pass_bytes_ += item.key.size() + item.value.size();
     step_.change.records.push_back({.key = item.key,
                                     .tombstone = !item.found,
                                     .tag = item.tag,
                                     .value = item.value,
                                     .is_record = item.is_record,
-                                    .expires = item.expires});
+                                    .expires_at_ms = item.expires_at_ms});
   }
   records_sent_ += result.items.size();
 }
 
 void Mover::AfterPart() {
-  if (more_) return ContinueReading(next_);
+  if (more_) return ContinueReading(next_key_);
   AfterPass();
 }
 
 void Mover::AfterPass() {
-  after_ = began_;
-  const bool little = bytes_ < kSmallPassBytes || passes_ >= kMaxPasses;
+  copy_after_index_ = pass_start_index_;
+  const bool little = pass_bytes_ < kSmallPassBytes || passes_ >= kMaxPasses;
   if (frozen_ || (little && WR_MUTANT(kShardGrantBeforeFreeze))) {
     PrepareChange(move_.to, Change::Kind::kGrant);
-    step_.change.contents = contents_;
+    step_.change.summary = pass_summary_;
     step_.change.purge_mark = purge_mark_;
   } else if (little) {
     Freeze();
@@ -111,11 +112,11 @@ void Mover::PrepareChange(GroupId group, Change::Kind kind) {
 
 void Mover::OnChanged(const ChangeResult& result, Nanos took) {
   WR_CHECK(step_.kind == Step::Kind::kChange);
-  if (result.status == ChangeResult::Status::kContentsDiffer) {
+  if (result.status == ChangeResult::Status::kSummaryMismatch) {
     if (result.more) return;
     // The range is frozen now, so no deletion can be missed again.
-    if (frozen_ && !std::exchange(copied_again_, true)) {
-      after_ = LogIndex();
+    if (frozen_ && !std::exchange(copy_restarted_, true)) {
+      copy_after_index_ = LogIndex();
       return BeginPass();
     }
   }
@@ -126,7 +127,7 @@ void Mover::OnChanged(const ChangeResult& result, Nanos took) {
   }
   switch (step_.change.kind) {
     case Change::Kind::kImport:
-      ++part_;
+      ++next_part_;
       part_size_.OnImported(step_.change.records.size(), took);
       return AfterPart();
     case Change::Kind::kFreeze:

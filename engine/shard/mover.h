@@ -94,22 +94,22 @@ class Mover {
   Step step_;
   std::uint64_t purge_mark_ = 0;  // of the old owner, at the freeze
   bool frozen_ = false;
-  bool copied_again_ = false;  // the new owner has deleted its copy once
+  bool copy_restarted_ = false;  // the new owner has deleted its copy once
   // The records are sent to the new owner in parts, numbered from 0. This is
   // the number of the next part.
-  std::uint64_t part_ = 0;
-  PartSize part_size_;
+  std::uint64_t next_part_ = 0;
+  PartSizeController part_size_;
   std::uint64_t records_sent_ = 0;
 
   // State of the current pass.
   std::uint32_t passes_ = 0;
-  LogIndex after_;  // only records written after this are sent
-  LogIndex began_;  // log index of the pass's first read
-  std::size_t bytes_ = 0;
+  LogIndex copy_after_index_;  // only records written after this are sent
+  LogIndex pass_start_index_;  // log index of the pass's first read
+  std::size_t pass_bytes_ = 0;
   bool pass_is_small_ = false;  // the pass will probably send little
-  Contents contents_;
+  RangeSummary pass_summary_;
   bool more_ = false;
-  std::string next_;
+  std::string next_key_;
 };
 
 }  // namespace wringer::shard

@@ -112,7 +112,7 @@ Status Ownership::Apply(const Change& change) {
 Status Ownership::Import(const Change& change, Interval* interval) {
   if (interval->interval_state == IntervalState::kNone &&
       change.epoch > interval->epoch) {
-    if (change.part != 0) return Status::kRefused;
+    if (change.part_number != 0) return Status::kRefused;
     *interval = {.end = interval->end,
                  .interval_state = IntervalState::kImporting,
                  .epoch = change.epoch,
@@ -129,13 +129,13 @@ Status Ownership::Import(const Change& change, Interval* interval) {
   if (change.term > interval->term) {
     // A new Mover (mover.h) has restarted the move at part 0. The records
     // imported so far can stay, because the Mover sends every key again.
-    if (change.part != 0) return Status::kRefused;
+    if (change.part_number != 0) return Status::kRefused;
     WR_MARK(kShardMoveContinued);
     interval->term = change.term;
     interval->next_part = 0;
   }
-  if (change.part < interval->next_part) return Status::kAlreadyDone;
-  if (change.part > interval->next_part) return Status::kRefused;
+  if (change.part_number < interval->next_part) return Status::kAlreadyDone;
+  if (change.part_number > interval->next_part) return Status::kRefused;
   ++interval->next_part;
   return Status::kDone;
 }
@@ -148,10 +148,10 @@ Status Ownership::Grant(const Change& change, Interval* interval) {
     if (change.epoch <= interval->epoch) return Status::kAlreadyDone;
     const bool empty = interval->interval_state == IntervalState::kNone;
     if (!empty && !IsOwned(*interval)) return Status::kRefused;
-    if (empty && change.contents.count != 0) return Status::kContentsDiffer;
-  } else if (interval->contents != change.contents &&
+    if (empty && change.summary.count != 0) return Status::kSummaryMismatch;
+  } else if (interval->summary != change.summary &&
              !WR_MUTANT(kShardForgetsDeletes)) {
-    return Status::kContentsDiffer;
+    return Status::kSummaryMismatch;
   }
   *interval = {.end = interval->end,
                .interval_state = IntervalState::kOwned,
@@ -202,8 +202,8 @@ void EncodeInterval(const Interval& interval, std::string* out) {
   writer.Id(interval.epoch);
   writer.Id(interval.term);
   writer.Varint(interval.next_part);
-  writer.Varint(interval.contents.count);
-  writer.U64(interval.contents.digest);
+  writer.Varint(interval.summary.count);
+  writer.U64(interval.summary.digest);
   writer.Id(interval.to);
 }
 
@@ -211,12 +211,12 @@ bool DecodeInterval(Slice bytes, Interval* interval) {
   Reader in(bytes);
   interval->interval_state = in.Enum(IntervalState::kClosing);
   interval->end = in.String();
-  interval->epoch = in.As<ShardEpoch>();
-  interval->term = in.As<Term>();
+  interval->epoch = in.ReadId<ShardEpoch>();
+  interval->term = in.ReadId<Term>();
   interval->next_part = in.Varint();
-  interval->contents.count = in.Varint();
-  interval->contents.digest = in.U64();
-  interval->to = in.As<GroupId>();
+  interval->summary.count = in.Varint();
+  interval->summary.digest = in.U64();
+  interval->to = in.ReadId<GroupId>();
   return in.done();
 }
 

@@ -29,7 +29,7 @@
 //
 // A change that was done before, or belongs to an older move, has no effect and
 // returns kAlreadyDone, so a mover may repeat any step. Every other change that
-// is not in the table fails (kRefused or kContentsDiffer). A change of a part
+// is not in the table fails (kRefused or kSummaryMismatch). A change of a part
 // of an interval splits the interval.
 //
 // A request carries the greatest epoch in its client's routing table
@@ -67,14 +67,15 @@ struct Interval {
   // kImporting.
   Term term{};
   std::uint64_t next_part = 0;
-  Contents contents{};  // summary of the imported records
-  GroupId to{};         // kFrozen: the group that gets the range
+  RangeSummary summary{};  // summary of the imported records
+  GroupId to{};            // kFrozen: the group that gets the range
   bool operator==(const Interval&) const = default;
 };
 
 class Ownership {
+  // By first key.
  public:
-  using Intervals = StringMap<Interval>;  // by first key
+  using Intervals = StringMap<Interval>;
 
   // The group owns `initial_shards` since epoch 0; by default all keys.
   Ownership() : Ownership(std::vector<KeyRange>{KeyRange{}}) {}
@@ -101,7 +102,7 @@ class Ownership {
 
   // Executes `change` on the intervals; nothing changes unless it returns
   // kDone. The caller changes the records. After an import, it adds them and
-  // calls SetContents. After a drop, it removes some, and calls `OnEmptied`
+  // calls SetSummary. After a drop, it removes some, and calls `OnEmptied`
   // when none are left.
   ChangeResult::Status Apply(const Change& change);
   // Closes a range to new transactions, because it cannot be frozen yet. False
@@ -109,8 +110,8 @@ class Ownership {
   bool Close(const KeyRange& keys);
   // Sets the summary of the interval that begins with `first`.
   // REQUIRES: Apply(an import) was kDone.
-  void SetContents(const std::string& first, const Contents& contents) {
-    intervals_.at(first).contents = contents;
+  void SetSummary(const std::string& first, const RangeSummary& contents) {
+    intervals_.at(first).summary = contents;
   }
   // Call after the last record was removed. REQUIRES: Apply(a drop) was kDone.
   void OnEmptied(const std::string& first);

@@ -17,27 +17,27 @@
 
 namespace wringer::shard {
 
-class PartSize {
+class PartSizeController {
  public:
   std::uint32_t records() const { return records_; }
 
   // Call when the import of `records` records has taken the time `took`.
   void OnImported(std::size_t records, Nanos took) {
-    fastest_ = std::min(fastest_, took);
-    const Nanos queued = took - fastest_;
+    fastest_import_ = std::min(fastest_import_, took);
+    const Nanos queued = took - fastest_import_;
     if (queued > 2 * kTolerableDelay) {
-      records_ = std::max(records_ / 2, kMin);
+      records_ = std::max(records_ / 2, kMinRecords);
     } else if (queued <= kTolerableDelay && records >= records_) {
       records_ *= 2;
     }
   }
 
  private:
-  static constexpr std::uint32_t kMin = 8;
+  static constexpr std::uint32_t kMinRecords = 8;
   static constexpr Nanos kTolerableDelay = 25 * kMillisecond;
 
-  std::uint32_t records_ = kMin;
-  Nanos fastest_ = std::numeric_limits<Nanos>::max();
+  std::uint32_t records_ = kMinRecords;
+  Nanos fastest_import_ = std::numeric_limits<Nanos>::max();
 };
 
 }  // namespace wringer::shard

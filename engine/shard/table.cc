@@ -98,7 +98,7 @@ std::string Table::SplitPoint(Slice middle) const {
 
 void Table::RecomputeEpoch() {
   epoch_ = ShardEpoch();
-  for (const Row& row : rows_) epoch_ = std::max(epoch_, row.since);
+  for (const Row& row : rows_) epoch_ = std::max(epoch_, row.since_epoch);
 }
 
 bool Table::Split(Slice at) {
@@ -122,9 +122,9 @@ void Table::Merge(Slice at) {
 
 void Table::Assign(Slice key, GroupId group, ShardEpoch since) {
   Row& row = rows_[IndexOf(key)];
-  WR_CHECK(since > row.since);
+  WR_CHECK(since > row.since_epoch);
   row.group = group;
-  row.since = since;
+  row.since_epoch = since;
   epoch_ = std::max(epoch_, since);
 }
 

@@ -43,7 +43,7 @@ std::string KeyText(Slice routing_key, Placement placement);
 struct Row {
   KeyRange keys;
   GroupId group = kFirstDataGroup;
-  ShardEpoch since;
+  ShardEpoch since_epoch;
   bool operator==(const Row&) const = default;
 };
 
@@ -79,8 +79,8 @@ class Table {
   // epoch. REQUIRES: there are such shards, and one group owns both.
   void Merge(Slice at);
   // Gives the shard of `key` to `group`. REQUIRES: `since` is greater than the
-  // shard's current `since`. It need not exceed epoch(), because two concurrent
-  // moves may finish in either order.
+  // shard's current `since_epoch`. It need not exceed epoch(), because two
+  // concurrent moves may finish in either order.
   void Assign(Slice key, GroupId group, ShardEpoch since);
 
   bool operator==(const Table&) const = default;

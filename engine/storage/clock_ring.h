@@ -15,8 +15,8 @@ namespace wringer::storage {
 class ClockEntry {
   template <class T>
   friend class ClockRing;
-  ClockEntry* before_ = nullptr;
-  ClockEntry* after_ = nullptr;
+  ClockEntry* prev_ = nullptr;
+  ClockEntry* next_ = nullptr;
 };
 
 template <class T>
@@ -26,25 +26,25 @@ class ClockRing {
   // The current candidate for eviction. Null if the ring is empty.
   T* hand() const { return static_cast<T*>(hand_); }
   // Moves the hand to the next element. REQUIRES: the ring is not empty.
-  void Advance() { hand_ = hand_->after_; }
+  void Advance() { hand_ = hand_->next_; }
 
   // Inserts `added` so that the hand reaches it after all other elements.
   void Add(T* added) {
     ClockEntry* const entry = added;
-    if (hand_ == nullptr) hand_ = entry->before_ = entry;
-    entry->after_ = hand_;
-    entry->before_ = hand_->before_;
-    entry->before_->after_ = entry;
-    hand_->before_ = entry;
+    if (hand_ == nullptr) hand_ = entry->prev_ = entry;
+    entry->next_ = hand_;
+    entry->prev_ = hand_->prev_;
+    entry->prev_->next_ = entry;
+    hand_->prev_ = entry;
     ++size_;
   }
   // If the hand is at `removed`, it moves to the next element. REQUIRES:
   // `removed` is in this ring.
   void Remove(T* removed) {
     ClockEntry* const entry = removed;
-    if (hand_ == entry) hand_ = size_ == 1 ? nullptr : entry->after_;
-    entry->before_->after_ = entry->after_;
-    entry->after_->before_ = entry->before_;
+    if (hand_ == entry) hand_ = size_ == 1 ? nullptr : entry->next_;
+    entry->prev_->next_ = entry->next_;
+    entry->next_->prev_ = entry->prev_;
     --size_;
   }
 

@@ -34,18 +34,18 @@ namespace wringer::storage {
 class Journal final : private wal::WalListener {
  public:
   // The engine's newest durable checkpoint. Replay starts after it.
-  struct Base {
+  struct BaseCheckpoint {
     // Counts how often the whole contents were replaced. Records of an earlier
     // generation are not replayed.
     std::uint64_t generation = 0;
     SequenceNumber sequence{};
     // The id of the journal when the checkpoint was made; 0: no journal.
-    wal::WalId wal{};
+    wal::WalId wal_id{};
   };
   // Called in order for every batch after the base, with the size of its
   // record in bytes. May yield.
-  using Replay = absl::FunctionRef<void(WriteBatch* batch, SequenceNumber seq,
-                                        std::size_t bytes)>;
+  using ReplayFn = absl::FunctionRef<void(WriteBatch* batch, SequenceNumber seq,
+                                          std::size_t bytes)>;
 
   // If `keep` is false, the journal writes nothing. `directory` is created if
   // absent.
@@ -54,7 +54,8 @@ class Journal final : private wal::WalListener {
 
   // Call once, before everything else. Returns kDataLoss if a durable batch
   // after `base` cannot be read. May yield.
-  absl::Status Open(const Base& base, Replay replay, RecoveryReport* report);
+  absl::Status Open(const BaseCheckpoint& base, ReplayFn replay,
+                    RecoveryReport* report);
 
   // Writes the batch and waits until it has the given `durability`. On an error
   // the batch must not be applied: kResourceExhausted (nothing was written),
@@ -70,7 +71,7 @@ class Journal final : private wal::WalListener {
   // unknown.
   void Latch(const absl::Status& why);
   // OK, or the error that refuses writes while the journal is latched.
-  absl::Status latched() const;
+  absl::Status latched_error() const;
 
   // The position after the last appended batch. A checkpoint that includes this
   // batch covers all records before this position.
@@ -80,11 +81,11 @@ class Journal final : private wal::WalListener {
   void DropBefore(Lsn covered);
   // True if a checkpoint is due although fewer than `checkpoint_bytes` of data
   // were written, because small records were padded to whole sectors.
-  bool HasOutgrown(std::uint64_t checkpoint_bytes) const;
+  bool NeedsEarlyCheckpoint(std::uint64_t checkpoint_bytes) const;
 
   // The last batch that is synced in the journal. It starts at the sequence
   // number given to Open or StartGeneration; later checkpoints do not raise it.
-  SequenceNumber synced() const { return synced_; }
+  SequenceNumber synced_sequence() const { return synced_sequence_; }
   std::uint64_t generation() const { return generation_; }
   wal::WalId id() const;
   wal::WalStats stats() const;
@@ -97,27 +98,27 @@ class Journal final : private wal::WalListener {
   void OnWalError(const absl::Status& status) override;
 
   absl::Status Await(Lsn end, bool durable);
-  absl::Status Error() const;
+  absl::Status CurrentError() const;
   void AdvanceSynced();
 
   const wal::WalOptions options_;
   env::Env* const env_;
   std::unique_ptr<wal::Wal> wal_;  // null: no journal is kept
   env::WaitQueue progress_waiters_;
-  absl::Status latched_;
+  absl::Status latched_error_;
 
   std::uint64_t generation_ = 0;
-  SequenceNumber last_;
+  SequenceNumber last_sequence_;
   Lsn end_;
-  Lsn covered_;  // the highest argument of DropBefore
+  Lsn covered_lsn_;  // the highest argument of DropBefore
   std::uint64_t bytes_written_at_drop_ = 0;
   // Batches whose records may not be synced yet, oldest first.
-  struct Unsynced {
+  struct UnsyncedBatch {
     Lsn end;
     SequenceNumber seq;
   };
-  FlatQueue<Unsynced> unsynced_;
-  SequenceNumber synced_;
+  FlatQueue<UnsyncedBatch> unsynced_;
+  SequenceNumber synced_sequence_;
 };
 
 }  // namespace wringer::storage

@@ -9,7 +9,7 @@ void EncodeJournalRecord(const JournalRecordHeader& head,
                          const WriteBatch& batch, std::string* out) {
   Writer w(out);
   w.Varint(head.generation);
-  w.Id(head.previous);
+  w.Id(head.previous_sequence);
   w.Id(head.sequence);
   w.Flush();
   EncodeBatch(batch, out);
@@ -19,9 +19,9 @@ bool DecodeJournalRecord(Slice bytes, JournalRecordHeader* head,
                          WriteBatch* batch) {
   Reader r(bytes);
   head->generation = r.Varint();
-  head->previous = r.As<SequenceNumber>();
-  head->sequence = r.As<SequenceNumber>();
-  if (!r.ok() || head->sequence <= head->previous) return false;
+  head->previous_sequence = r.ReadId<SequenceNumber>();
+  head->sequence = r.ReadId<SequenceNumber>();
+  if (!r.ok() || head->sequence <= head->previous_sequence) return false;
   return DecodeBatch(r.Raw(r.remaining()), batch);
 }
 

@@ -2,9 +2,9 @@
 //
 //   varint generation, varint previous, varint sequence, batch
 // `generation` counts how often the whole contents were replaced: records of
-// earlier generations are ignored. `previous` is the sequence number of the
-// batch before this one. With it, replay can tell whether corruption before a
-// record has destroyed batches that the checkpoint lacks.
+// earlier generations are ignored. `previous_sequence` is the sequence number
+// of the batch before this one. With it, replay can tell whether corruption
+// before a record has destroyed batches that the checkpoint lacks.
 #ifndef WR_ENGINE_STORAGE_JOURNAL_RECORD_H_
 #define WR_ENGINE_STORAGE_JOURNAL_RECORD_H_
 
@@ -19,7 +19,7 @@ namespace wringer::storage {
 
 struct JournalRecordHeader {
   std::uint64_t generation = 0;
-  SequenceNumber previous{};
+  SequenceNumber previous_sequence{};
   SequenceNumber sequence{};
 };
 

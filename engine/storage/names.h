@@ -9,7 +9,7 @@ namespace wringer::storage {
 
 struct EngineName {
   Slice name;
-  Slice about;
+  Slice description;
 };
 
 // Sorted by name.

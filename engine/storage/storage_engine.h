@@ -47,7 +47,7 @@ enum class Durability : std::uint8_t {
 
 struct RecoveryReport {
   // The last sequence number the recovered state contains.
-  SequenceNumber recovered;
+  SequenceNumber recovered_sequence;
   // Describes the corrupt parts of the journal. Recovery did not need them.
   std::vector<std::string> quarantined;
 };
@@ -94,7 +94,7 @@ struct EngineStats {
   std::uint64_t cache_hits = 0;  // blocks or pages found in the engine's cache
   std::uint64_t cache_misses = 0;  // blocks or pages read from a file
   std::uint64_t merged_bytes = 0;  // written by compaction or vacuum
-  Nanos stalled = 0;               // how long writes waited for background work
+  Nanos stall_time = 0;            // how long writes waited for background work
 };
 
 // What one call of Verify did.

@@ -39,7 +39,7 @@ class Execution {
   }
 
   absl::StatusOr<OpResult> ExecuteOp(const Op& op) {
-    if (op.blind) {
+    if (op.is_blind_write) {
       Set(&keys_[op.key], op, op.value, op.is_record);
       return OpResult();
     }
@@ -56,7 +56,7 @@ class Execution {
     if (result.status != OpResult::Status::kDone || !Holds(op.when, *held)) {
       return result;
     }
-    if (op.compares()) {
+    if (op.has_match_condition()) {
       if (!Matches(op.match, held->now.value)) return result;
       result.number = 1;
     }
@@ -96,7 +96,8 @@ class Execution {
 
   bool IsTooLarge(Format format) const {
     return (format >= 3 && written_ > kMaxWrittenBytes) ||
-           (format >= 4 && over_limit_) || (format >= 5 && work_ > kMaxWork);
+           (format >= 4 && over_limit_) ||
+           (format >= 5 && work_ > kMaxBatchWorkBytes);
   }
 
   void Write(absl::FunctionRef<void(Slice, const Version&)> write) {
@@ -110,8 +111,8 @@ class Execution {
   // times the memory of their bytes.
   static constexpr std::size_t kMaxDecoded = 256'000;
   static constexpr std::size_t kLongField = 64;  // bytes, on average
-  // Costs that count towards kMaxWork: decoding and encoding one field, and
-  // parsing one byte of a number.
+  // Costs that count towards kMaxBatchWorkBytes: decoding and encoding one
+  // field, and parsing one byte of a number.
   static constexpr std::size_t kWorkPerField = 512;
   static constexpr std::size_t kWorkPerDigit = 8;
 
@@ -186,14 +187,14 @@ class Execution {
         AddField(held, op, result);
         break;
       case Op::Kind::kGetExpiry:
-        result->number = held->now.expires;
+        result->number = held->now.expires_at_ms;
         break;
       case Op::Kind::kExpire:
         if (result->found) Expire(held, op, result);
         break;
       case Op::Kind::kPutWithExpiry:
         Change(held, op, op.value);
-        if (op.end.time != 0 || op.end.from_now) SetExpiry(held, op);
+        if (op.expiry.time != 0 || op.expiry.from_now) SetExpiry(held, op);
         break;
       case Op::Kind::kPutPart:
         PutPart(held, op, result);
@@ -206,7 +207,7 @@ class Execution {
 
   // Whether `op` makes sense on a value of this type.
   static bool Fits(const Op& op, bool is_record) {
-    if (op.compares() && is_record) return false;
+    if (op.has_match_condition() && is_record) return false;
     switch (op.kind) {
       case Op::Kind::kGet:
       case Op::Kind::kLength:
@@ -274,9 +275,9 @@ class Execution {
   // Like Set, but keeps the expiry time of the old value.
   static void Change(Held* held, const Op& op, std::string value,
                      bool is_record = false) {
-    const std::int64_t expires = held->now.value ? held->now.expires : 0;
+    const std::int64_t expires = held->now.value ? held->now.expires_at_ms : 0;
     Set(held, op, std::move(value), is_record);
-    held->now.expires = expires;
+    held->now.expires_at_ms = expires;
   }
 
   std::int64_t TimeOf(const Op::Expiry& end) const {
@@ -289,18 +290,18 @@ class Execution {
 
   // Sets the expiry time, or deletes the value if that time has passed.
   void SetExpiry(Held* held, const Op& op) const {
-    const std::int64_t end = TimeOf(op.end);
+    const std::int64_t end = TimeOf(op.expiry);
     if (end <= now_) return Set(held, op, std::nullopt);
     held->now.tag = op.op;
-    held->now.expires = end;
+    held->now.expires_at_ms = end;
     held->changed = true;
   }
 
   void Expire(Held* held, const Op& op, OpResult* result) const {
-    const Op::Expiry& end = op.end;
-    const std::int64_t before = held->now.expires;
+    const Op::Expiry& end = op.expiry;
+    const std::int64_t before = held->now.expires_at_ms;
     const bool has = before != 0;
-    if ((end.if_none && has) || (end.if_some && !has) ||
+    if ((end.if_no_expiry && has) || (end.if_has_expiry && !has) ||
         (end.if_later && (!has || TimeOf(end) <= before)) ||
         (end.if_earlier && has && TimeOf(end) >= before)) {
       return;
@@ -310,7 +311,7 @@ class Execution {
     result->number = 1;
     if (!drops) return SetExpiry(held, op);
     held->now.tag = op.op;
-    held->now.expires = 0;
+    held->now.expires_at_ms = 0;
     held->changed = true;
   }
 
@@ -460,14 +461,14 @@ class Execution {
   bool over_limit_ = false;  // a value did not fit into the response
   std::size_t written_ = 0;  // bytes of the changed values
   std::size_t kept_ = 0;     // bytes of the values that were read and kept
-  std::size_t work_ = 0;     // see kMaxWork
+  std::size_t work_ = 0;     // see kMaxBatchWorkBytes
 };
 
-BatchResult TooLarge() {
-  return {.failed = {}, .results = {}, .too_large = true};
+BatchResult TooLargeResult() {
+  return {.failed_expect_index = {}, .results = {}, .too_large = true};
 }
 
-bool Writes(const Batch& batch, Slice key) {
+bool WritesKey(const Batch& batch, Slice key) {
   return std::any_of(batch.ops.begin(), batch.ops.end(), [&](const Op& op) {
     return op.key == key && op.kind != Op::Kind::kGet;
   });
@@ -487,18 +488,18 @@ absl::StatusOr<BatchResult> Execute(
   for (std::size_t i = 0; i < batch.expects.size(); ++i) {
     WR_ASSIGN_OR_RETURN(const bool holds, execution.Holds(batch.expects[i]));
     execution.Account(batch.expects[i].key);
-    if (execution.IsTooLarge(batch.format)) return TooLarge();
+    if (execution.IsTooLarge(batch.format)) return TooLargeResult();
     const bool unseen = WR_PLANTED(kTxnChecksOnlyWrites) &&
-                        !Writes(batch, batch.expects[i].key);
+                        !WritesKey(batch, batch.expects[i].key);
     if (holds || unseen) continue;
-    result.failed = i;
+    result.failed_expect_index = i;
     return result;
   }
   for (const Op& op : batch.ops) {
     WR_ASSIGN_OR_RETURN(OpResult done, execution.ExecuteOp(op));
     result.results.push_back(std::move(done));
     execution.Account(op.key);
-    if (execution.IsTooLarge(batch.format)) return TooLarge();
+    if (execution.IsTooLarge(batch.format)) return TooLargeResult();
   }
   execution.Write(write);
   return result;

@@ -49,7 +49,7 @@ inline constexpr std::size_t kMaxWrittenBytes = 64 << 20;
 // short operation can read, fill or parse a long value, and the node does
 // nothing else meanwhile. The way in which batch.cc counts this work is part of
 // the log format.
-inline constexpr std::size_t kMaxWork = 1 << 30;
+inline constexpr std::size_t kMaxBatchWorkBytes = 1 << 30;
 
 struct Expect {
   enum class Kind : std::uint8_t {
@@ -86,9 +86,10 @@ struct Op {
     kDropFields = 7,
     kAddField = 8,  // adds `number` to the one field in `fields`, like kAdd
     // Times to live (TTL). They need the time of the log entry: Batch::now.
-    kExpire = 9,          // sets the expiry time to `end`, or removes it
-    kPutWithExpiry = 10,  // kPut with expiry time `end`; 0 keeps the old time
-    kGetExpiry = 11,      // reads only the expiry time
+    kExpire = 9,  // sets the expiry time to `expiry`, or removes it
+    // kPut with expiry time `expiry`; 0 keeps the old time.
+    kPutWithExpiry = 10,
+    kGetExpiry = 11,  // reads only the expiry time
     // The following kinds exist since format 2 (engine/base/format.h).
     // Writes `value` into the string at byte offset `number`. Fills a gap with
     // zero bytes. Changes nothing if `value` is empty.
@@ -105,10 +106,10 @@ struct Op {
     std::int64_t time = 0;
     bool from_now = false;
     // kExpire does nothing unless all of these hold.
-    bool if_none = false;     // the value has no expiry time
-    bool if_some = false;     // the value has an expiry time
-    bool if_later = false;    // there is an expiry, and `time` is later
-    bool if_earlier = false;  // `time` is earlier, or there is no expiry
+    bool if_no_expiry = false;   // the value has no expiry time
+    bool if_has_expiry = false;  // the value has an expiry time
+    bool if_later = false;       // there is an expiry, and `time` is later
+    bool if_earlier = false;     // `time` is earlier, or there is no expiry
     bool operator==(const Expiry&) const = default;
   };
   // Whether the key must have a value, or must have none. An operation whose
@@ -140,17 +141,17 @@ struct Op {
   bool returns_old = false;
   // Only if is_plain_put(). The result does not describe the old value, so a
   // replica need not read it.
-  bool blind = false;
+  bool is_blind_write = false;
   bool is_record = false;       // kPut: `value` is an encoded record
   std::vector<Field> fields{};  // k...Fields; kAddField: one
-  Expiry end{};                 // kExpire, kPutWithExpiry
+  Expiry expiry{};              // kExpire, kPutWithExpiry
   Match match{};                // kPut, kPutWithExpiry, kDelete
 
-  bool compares() const { return match.kind != Match::Kind::kAny; }
+  bool has_match_condition() const { return match.kind != Match::Kind::kAny; }
   // True for a kPut that need not read the old value.
   bool is_plain_put() const {
     return kind == Kind::kPut && when == When::kAlways && !returns_old &&
-           !compares();
+           !has_match_condition();
   }
   bool operator==(const Op&) const = default;
 };
@@ -190,17 +191,18 @@ struct OpResult {
   // kAdd, kAddField: the sum; kAppend, kLength, kPutPart: the length;
   // kSetFields, kSetNewFields: how many fields are new; kDropFields: how many
   // were removed; kExpire: 1 if it took effect; kGetExpiry: the expiry time, or
-  // 0; an operation that compares(): 1 if it took effect.
+  // 0; an operation that has_match_condition(): 1 if it took effect.
   std::int64_t number = 0;
   bool is_record = false;  // the key held a record
   bool operator==(const OpResult&) const = default;
 };
 
 struct BatchResult {
-  std::optional<std::size_t> failed;  // the first expectation that did not hold
-  std::vector<OpResult> results;      // one per operation, if executed
+  // The first expectation that did not hold.
+  std::optional<std::size_t> failed_expect_index;
+  std::vector<OpResult> results;  // one per operation, if executed
   // Not encoded. True if nothing was executed, because of kMaxWrittenBytes,
-  // kMaxReturnedBytes or kMaxWork.
+  // kMaxReturnedBytes or kMaxBatchWorkBytes.
   bool too_large = false;
   bool operator==(const BatchResult&) const = default;
 };
@@ -211,7 +213,7 @@ struct Version {
   OpId tag{};
   std::optional<std::string> value{};
   bool is_record = false;
-  std::int64_t expires = 0;  // expiry time in ms since 1970; 0: never
+  std::int64_t expires_at_ms = 0;  // expiry time in ms since 1970; 0: never
   bool operator==(const Version&) const = default;
 };
 
@@ -229,11 +231,12 @@ absl::StatusOr<BatchResult> Execute(
 //          op varint · key bytes, then depending on the kind:
 //          - kPut, kPutWithExpiry, kAppend, kPutPart, kAddDecimal: value bytes
 //          - kAdd, kAddField, kPutPart: number zig-zag varint
-//          - kExpire, kPutWithExpiry: (1 from_now + 2 if_none + 4 if_some + 8
+//          - kExpire, kPutWithExpiry: (1 from_now + 2 if_no_expiry + 4
+//          if_has_expiry + 8
 //            if_later + 16 if_earlier) u8 · time zig-zag varint
 //          - k...Field(s): count, then for each field: name bytes, and for
 //            kSet...Fields also value bytes
-//          If the operation compares(), it is preceded by:
+//          If the operation has_match_condition(), it is preceded by:
 //          (15 + 16 * kind of match) u8 · value of match bytes
 // result:  (failed + 1) varint (0: none) · count, then for each operation:
 //          status u8 · presence (engine/base/presence.h) · tag varint ·

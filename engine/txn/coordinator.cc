@@ -19,7 +19,8 @@ Coordinator Coordinator::ForRecovery(OpId txn,
                                      bool committed) {
   Coordinator ending(txn, committed ? Mode::kAnnounce : Mode::kVote);
   for (const GroupId group : groups) {
-    ending.groups_[group].stage = committed ? Stage::kYes : Stage::kNotSent;
+    ending.groups_[group].stage =
+        committed ? Stage::kVotedYes : Stage::kNotSent;
   }
   if (committed) ending.outcome_ = Outcome::kCommitted;
   return ending;
@@ -71,7 +72,7 @@ std::vector<Coordinator::StepRequest> Coordinator::TakeRequests() {
       continue;
     }
     const bool must_know =
-        group.stage == Stage::kYes || group.stage == Stage::kNoResponse;
+        group.stage == Stage::kVotedYes || group.stage == Stage::kNoResponse;
     if (outcome_ == Outcome::kUnknown || !must_know) continue;
     group.stage = Stage::kSendingDecision;
     questions.push_back({.group = id,
@@ -88,7 +89,7 @@ void Coordinator::OnResponse(GroupId id, OpOutcome op_outcome,
   if (group.stage == Stage::kSendingDecision) {
     // A decision that may not have arrived is sent again.
     group.stage = op_outcome == OpOutcome::kAnswered ? Stage::kDecisionAcked
-                                                     : Stage::kYes;
+                                                     : Stage::kVotedYes;
     return;
   }
   WR_CHECK(group.stage == Stage::kSent);
@@ -100,7 +101,7 @@ void Coordinator::OnVote(GroupId id, Group* group, OpOutcome op_outcome,
                          StepResult result) {
   if (op_outcome == OpOutcome::kAnswered &&
       result.vote == StepResult::Vote::kYes) {
-    group->stage = Stage::kYes;
+    group->stage = Stage::kVotedYes;
     results_[id] = std::move(result.result);
     return;
   }
@@ -124,9 +125,10 @@ void Coordinator::OnVote(GroupId id, Group* group, OpOutcome op_outcome,
   // It may have recorded the abort before the part arrived, in order to refuse
   // the part. The part has arrived now, so the group needs no decision and may
   // forget that record.
-  const bool recorded =
-      mode_ == Mode::kPrepare && op_outcome == OpOutcome::kAnswered &&
-      result.vote == StepResult::Vote::kNo && !result.result.failed.has_value();
+  const bool recorded = mode_ == Mode::kPrepare &&
+                        op_outcome == OpOutcome::kAnswered &&
+                        result.vote == StepResult::Vote::kNo &&
+                        !result.result.failed_expect_index.has_value();
   group->stage = recorded ? Stage::kDecisionAcked : Stage::kNo;
   if (outcome_ != Outcome::kOpen) return;
   outcome_ = Outcome::kAborted;
@@ -135,14 +137,16 @@ void Coordinator::OnVote(GroupId id, Group* group, OpOutcome op_outcome,
         mode_ == Mode::kVote && other.stage == Stage::kNotSent;
     if (may_hold) other.stage = Stage::kNoResponse;
   }
-  reason_ = op_outcome == OpOutcome::kRefused          ? Reason::kRefused
-            : result.vote == StepResult::Vote::kLocked ? Reason::kLocked
-                                                       : Reason::kNo;
-  if (result.result.failed.has_value()) results_[id] = std::move(result.result);
+  abort_reason_ = op_outcome == OpOutcome::kRefused ? AbortReason::kRefused
+                  : result.vote == StepResult::Vote::kLocked
+                      ? AbortReason::kLocked
+                      : AbortReason::kVotedNo;
+  if (result.result.failed_expect_index.has_value())
+    results_[id] = std::move(result.result);
 }
 
 void Coordinator::Decide() {
-  const std::size_t yes = Count(Stage::kYes);
+  const std::size_t yes = Count(Stage::kVotedYes);
   const bool enough =
       yes == groups_.size() || (yes > 0 && WR_MUTANT(kTxnAnswersBeforeAll));
   if (enough) {

@@ -4,7 +4,7 @@
 //
 //   Coordinator transaction(txn, parts);
 //   for (auto& request : transaction.TakeRequests()) Send(request);
-//   ... transaction.OnResponse(group, fate, result);  // then take again
+//   ... transaction.OnResponse(group, outcome, result);  // then take again
 //
 // Each group has a "part": the batch with its share of the transaction. All
 // groups are asked at once. As soon as all have voted yes, the transaction is
@@ -35,10 +35,10 @@ class Coordinator {
   using Parts = std::map<GroupId, Batch>;
   enum class Outcome : std::uint8_t { kOpen, kCommitted, kAborted, kUnknown };
   // Why the transaction was aborted.
-  enum class Reason : std::uint8_t {
+  enum class AbortReason : std::uint8_t {
     kNone,
     kRefused,  // a group has not executed its part, and never will
-    kNo,       // an expectation failed, or another coordinator aborted it
+    kVotedNo,  // an expectation failed, or another coordinator aborted it
     kLocked,
   };
   // The outcome of a `StepRequest`. kRefused: the group did not execute the
@@ -58,7 +58,7 @@ class Coordinator {
 
   OpId txn() const { return txn_; }
   Outcome outcome() const { return outcome_; }
-  Reason reason() const { return reason_; }
+  AbortReason abort_reason() const { return abort_reason_; }
   std::vector<GroupId> groups() const;
   // The results from the groups that have executed their part, and from the
   // group whose expectation failed.
@@ -80,7 +80,7 @@ class Coordinator {
   enum class Stage : std::uint8_t {
     kNotSent,
     kSent,
-    kYes,
+    kVotedYes,
     kNo,          // voted no, or never received its part
     kNoResponse,  // no response; it may have received its part
     kSendingDecision,
@@ -103,7 +103,7 @@ class Coordinator {
   OpId txn_;
   Mode mode_;
   Outcome outcome_ = Outcome::kOpen;
-  Reason reason_ = Reason::kNone;
+  AbortReason abort_reason_ = AbortReason::kNone;
   std::map<GroupId, Group> groups_;
   std::map<GroupId, BatchResult> results_;
 };

@@ -11,9 +11,9 @@ namespace {
 using FixedPoint = __int128;
 
 // Digits kept after the point; further digits are dropped. A `FixedPoint` is
-// the number times 10^kDigits.
-constexpr int kDigits = 17;
-constexpr int kMaxWhole = 20;  // digits before the point
+// the number times 10^kFractionDigits.
+constexpr int kFractionDigits = 17;
+constexpr int kMaxIntegerDigits = 20;  // digits before the point
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
@@ -48,10 +48,12 @@ std::optional<FixedPoint> Parse(Slice text) {
   }
   if (digits.empty()) return {};
   if (point < 0) point = int(digits.size());
-  // `count` digits are used: all before the point, and kDigits after it.
-  const int count = point + exponent + kDigits;
+  // `count` digits are used: all before the point, and kFractionDigits after
+  // it.
+  const int count = point + exponent + kFractionDigits;
   const auto first = std::min(digits.find_first_not_of('0'), digits.size());
-  if (count - int(first) > kMaxWhole + kDigits && first < digits.size()) {
+  if (count - int(first) > kMaxIntegerDigits + kFractionDigits &&
+      first < digits.size()) {
     return {};
   }
   FixedPoint value = 0;
@@ -66,11 +68,12 @@ std::string Print(FixedPoint value) {
   const bool negative = value < 0;
   if (negative) value = -value;
   std::string digits;
-  for (; value > 0 || digits.size() <= std::size_t{kDigits}; value /= 10) {
+  for (; value > 0 || digits.size() <= std::size_t{kFractionDigits};
+       value /= 10) {
     digits.push_back(char('0' + int(value % 10)));
   }
   std::reverse(digits.begin(), digits.end());
-  digits.insert(digits.size() - kDigits, 1, '.');
+  digits.insert(digits.size() - kFractionDigits, 1, '.');
   digits.erase(digits.find_last_not_of('0') + 1);
   if (digits.back() == '.') digits.pop_back();
   return negative ? "-" + digits : digits;

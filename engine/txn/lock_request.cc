@@ -7,7 +7,7 @@ namespace wringer::txn {
 void EncodeLockRequest(const LockRequest& request, std::string* out) {
   Writer writer(out);
   writer.U8(std::uint8_t(request.kind));
-  writer.SignedVarint(request.age.began);
+  writer.SignedVarint(request.age.start_time);
   writer.Id(request.age.op);
   writer.Id(request.txn);
 }
@@ -15,9 +15,9 @@ void EncodeLockRequest(const LockRequest& request, std::string* out) {
 absl::Status DecodeLockRequest(Slice bytes, LockRequest* request) {
   Reader in(bytes);
   request->kind = in.Enum(LockRequest::Kind::kUnlock);
-  request->age.began = in.SignedVarint();
-  request->age.op = in.As<OpId>();
-  request->txn = in.As<OpId>();
+  request->age.start_time = in.SignedVarint();
+  request->age.op = in.ReadId<OpId>();
+  request->txn = in.ReadId<OpId>();
   return in.Finish("lock request");
 }
 

@@ -24,7 +24,7 @@ namespace wringer::txn {
 // transaction that keeps losing becomes the oldest. A wrong clock only changes
 // the order.
 struct Age {
-  Nanos began = 0;  // by the client's wall clock
+  Nanos start_time = 0;  // by the client's wall clock
   OpId op{};
   auto operator<=>(const Age&) const = default;
 };
@@ -46,7 +46,7 @@ struct LockRequest {
 // How long a leader lets a request wait whose client waits for `timeout`. Then
 // it answers kLocked, and the client asks again without losing its place. So
 // the client notices a lost message, and the leader notices a dead client.
-constexpr Nanos LockWait(Nanos timeout) {
+constexpr Nanos MaxLockWait(Nanos timeout) {
   return std::min(100 * kMillisecond, timeout / 4);
 }
 

@@ -14,53 +14,55 @@ namespace wringer::txn {
 
 class LockTable {
  public:
-  bool empty() const { return locks_.empty() && readers_of_all_ == 0; }
+  bool empty() const { return locks_.empty() && all_keys_reader_count_ == 0; }
 
   bool MayRead(Slice key) const {
     const auto lock = locks_.find(key);
-    return lock == locks_.end() || !lock->second.written;
+    return lock == locks_.end() || !lock->second.write_locked;
   }
   bool MayWrite(Slice key) const {
-    return readers_of_all_ == 0 && !locks_.contains(key);
+    return all_keys_reader_count_ == 0 && !locks_.contains(key);
   }
   // These check all keys in [begin, end). An empty `end` means no upper bound.
   bool MayReadAll(Slice begin, Slice end) const {
     return !AnyLockIn(begin, end, /*only_written=*/true);
   }
   bool MayWriteAll(Slice begin, Slice end) const {
-    return readers_of_all_ == 0 &&
+    return all_keys_reader_count_ == 0 &&
            !AnyLockIn(begin, end, /*only_written=*/false);
   }
 
   // REQUIRES: MayWrite(key) or MayRead(key), respectively.
-  void LockToWrite(Slice key) { locks_[std::string(key)].written = true; }
+  void LockToWrite(Slice key) { locks_[std::string(key)].write_locked = true; }
   void LockToRead(Slice key) { ++locks_[std::string(key)].readers; }
-  void LockAllToRead() { ++readers_of_all_; }
-  void UnlockAll() { --readers_of_all_; }  // undoes one LockAllToRead
+  void LockAllToRead() { ++all_keys_reader_count_; }
+  void UnlockAllToRead() {
+    --all_keys_reader_count_;
+  }  // undoes one LockAllToRead
   void Unlock(Slice key) {
     const auto lock = locks_.find(key);
     if (lock == locks_.end()) return;
-    if (lock->second.written || --lock->second.readers == 0) {
+    if (lock->second.write_locked || --lock->second.readers == 0) {
       locks_.erase(lock);
     }
   }
 
  private:
   struct Lock {
-    bool written = false;
+    bool write_locked = false;
     std::uint32_t readers = 0;  // if not written
   };
 
   bool AnyLockIn(Slice begin, Slice end, bool only_written) const {
     for (auto lock = locks_.lower_bound(begin); lock != locks_.end(); ++lock) {
       if (!end.empty() && Slice(lock->first) >= end) return false;
-      if (lock->second.written || !only_written) return true;
+      if (lock->second.write_locked || !only_written) return true;
     }
     return false;
   }
 
   StringMap<Lock> locks_;
-  std::uint32_t readers_of_all_ = 0;
+  std::uint32_t all_keys_reader_count_ = 0;
 };
 
 }  // namespace wringer::txn

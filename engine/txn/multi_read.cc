@@ -12,7 +12,7 @@ void EncodeMultiRead(const MultiRead& read, std::string* out) {
   writer.Bytes(read.begin);
   writer.Bytes(read.end);
   writer.Varint(read.limit);
-  writer.Varint(read.moving_after ? read.moving_after->value() + 1 : 0);
+  writer.Varint(read.changed_after ? read.changed_after->value() + 1 : 0);
 }
 
 absl::Status DecodeMultiRead(Slice bytes, MultiRead* read) {
@@ -25,14 +25,14 @@ absl::Status DecodeMultiRead(Slice bytes, MultiRead* read) {
   read->end = in.String();
   read->limit = in.Varint32();
   const std::uint64_t after = in.Varint();
-  if (after > 0) read->moving_after = LogIndex(after - 1);
+  if (after > 0) read->changed_after = LogIndex(after - 1);
   return in.Finish("read");
 }
 
 void EncodeMultiReadResult(const MultiReadResult& result, std::string* out) {
   Writer writer(out);
-  writer.Bool(result.more);
-  writer.Bytes(result.next);
+  writer.Bool(result.has_more);
+  writer.Bytes(result.next_key);
   writer.Varint(result.items.size());
   for (const ReadItem& item : result.items) {
     writer.Bytes(item.key);
@@ -45,9 +45,9 @@ void EncodeMultiReadResult(const MultiReadResult& result, std::string* out) {
   std::size_t since = 0;
   for (const ReadItem& item : result.items) {
     ++since;
-    if (item.expires == 0) continue;
+    if (item.expires_at_ms == 0) continue;
     writer.Varint(since);
-    writer.Varint(std::uint64_t(item.expires));
+    writer.Varint(std::uint64_t(item.expires_at_ms));
     since = 0;
   }
 }
@@ -55,13 +55,13 @@ void EncodeMultiReadResult(const MultiReadResult& result, std::string* out) {
 absl::Status DecodeMultiReadResult(Slice bytes, MultiReadResult* result) {
   Reader in(bytes);
   *result = {};
-  result->more = in.Bool();
-  result->next = in.String();
+  result->has_more = in.Bool();
+  result->next_key = in.String();
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     ReadItem& item = result->items.emplace_back();
     item.key = in.String();
     ReadPresence(in, &item.found, &item.is_record);
-    item.tag = in.As<OpId>();
+    item.tag = in.ReadId<OpId>();
     item.value = in.String();
   }
   result->count = in.Varint();
@@ -71,7 +71,7 @@ absl::Status DecodeMultiReadResult(Slice bytes, MultiReadResult* result) {
     if (since == 0 || since > result->items.size() - place) in.Fail();
     if (!in.ok()) break;
     place += since;
-    result->items[place - 1].expires = std::int64_t(in.Varint());
+    result->items[place - 1].expires_at_ms = std::int64_t(in.Varint());
   }
   return in.Finish("read result");
 }

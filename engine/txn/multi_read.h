@@ -1,8 +1,8 @@
 // Reading many keys, or a range of keys, from one point in time.
 //
-// The size of a response is limited. If not all items fit, `more` is true. The
-// caller then asks again for the missing keys, or for the range from `next` on.
-// The next response shows a later point in time.
+// The size of a response is limited. If not all items fit, `has_more` is true.
+// The caller then asks again for the missing keys, or for the range from
+// `next_key` on. The next response shows a later point in time.
 #ifndef WR_ENGINE_TXN_MULTI_READ_H_
 #define WR_ENGINE_TXN_MULTI_READ_H_
 
@@ -29,26 +29,26 @@ struct MultiRead {
   // keys that were written or deleted after this log index, because all other
   // keys are already copied. This also works for keys that the group no longer
   // serves.
-  std::optional<LogIndex> moving_after{};
+  std::optional<LogIndex> changed_after{};
   bool operator==(const MultiRead&) const = default;
 };
 
 struct ReadItem {
   // Set only for a range read. For a list of keys, the items are in list order.
   std::string key{};
-  bool found = false;  // always true for a range without `moving_after`
+  bool found = false;  // always true for a range without `changed_after`
   OpId tag{};          // of the value, or of the deletion
   std::string value{};
-  bool is_record = false;    // `value` is an encoded record of fields
-  std::int64_t expires = 0;  // Version::expires
+  bool is_record = false;          // `value` is an encoded record of fields
+  std::int64_t expires_at_ms = 0;  // Version::expires_at_ms
   bool operator==(const ReadItem&) const = default;
 };
 
 struct MultiReadResult {
   std::vector<ReadItem> items;
-  bool more = false;
-  std::string next{};  // a range with `more`: the first key not read
-  // With `moving_after`: the number and the hash of all keys that were read,
+  bool has_more = false;
+  std::string next_key{};  // a range with `has_more`: the first key not read
+  // With `changed_after`: the number and the hash of all keys that were read,
   // even those not returned (Contents in engine/shard/change.h).
   std::uint64_t count = 0;
   std::uint64_t digest = 0;
@@ -56,7 +56,7 @@ struct MultiReadResult {
 };
 
 // read:    count, keys: bytes · begin bytes · end bytes · limit varint ·
-//          (moving_after + 1) varint (0: none)
+//          (changed_after + 1) varint (0: none)
 // result:  more bool · next bytes · count, items · `count` varint ·
 //          digest u64 · for each item that expires: distance in items from
 //          the previous such item varint · expiry time varint

@@ -16,7 +16,7 @@ namespace {
 using State = TxnRecord::State;
 using Vote = StepResult::Vote;
 
-constexpr std::uint8_t kReadsAll = 4;
+constexpr std::uint8_t kReadsAllKeysFlag = 4;
 
 std::size_t BytesOf(const TxnRecord& record) {
   std::size_t bytes = 0;
@@ -68,7 +68,7 @@ absl::StatusOr<StepResult> Participant::Execute(
   if (known != records_.end()) {
     const bool aborted = known->second.state == State::kAborted;
     if (aborted && step.kind == Step::Kind::kPrepare) WR_MARK(kTxnRefusedLate);
-    if (step.kind == Step::Kind::kPrepare && known->second.reads_all &&
+    if (step.kind == Step::Kind::kPrepare && known->second.reads_all_keys &&
         !MayExecute(step.part, locks_)) {
       return StepResult{.vote = Vote::kLocked};  // the pin waits for locks
     }
@@ -86,8 +86,8 @@ absl::StatusOr<StepResult> Participant::Prepare(
     Changes* changes) const {
   TxnRecord record{.state = State::kPrepared, .groups = step.groups};
   if (!MayExecute(step.part, locks_)) {
-    record.reads_all = IsPin(step.part) && step.part.format >= 3;
-    if (record.reads_all) changes->records[step.txn()] = std::move(record);
+    record.reads_all_keys = IsPin(step.part) && step.part.format >= 3;
+    if (record.reads_all_keys) changes->records[step.txn()] = std::move(record);
     return StepResult{.vote = Vote::kLocked};
   }
   StringSet reads;
@@ -97,7 +97,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
                    [&record](Slice key, const Version& version) {
                      record.writes.push_back({std::string(key), version});
                    }));
-  if (result.failed.has_value() || result.too_large) {
+  if (result.failed_expect_index.has_value() || result.too_large) {
     return StepResult{.vote = Vote::kNo, .result = std::move(result)};
   }
   // Prepared writes stay in memory, so their total size is limited. kLocked
@@ -108,7 +108,7 @@ absl::StatusOr<StepResult> Participant::Prepare(
   }
   for (const Expect& expect : step.part.expects) {
     if (expect.kind == Expect::Kind::kNoWriter) {
-      record.reads_all = true;
+      record.reads_all_keys = true;
     } else {
       reads.insert(expect.key);
     }
@@ -156,7 +156,7 @@ void Participant::Commit(Changes changes) {
 
 void Participant::Set(OpId txn, TxnRecord record) {
   prepared_bytes_ += BytesOf(record);
-  if (record.reads_all) locks_.LockAllToRead();
+  if (record.reads_all_keys) locks_.LockAllToRead();
   for (const BufferedWrite& written : record.writes)
     locks_.LockToWrite(written.key);
   for (const std::string& key : record.reads) {
@@ -167,7 +167,7 @@ void Participant::Set(OpId txn, TxnRecord record) {
 
 void Participant::Unlock(const TxnRecord& record) {
   prepared_bytes_ -= BytesOf(record);
-  if (record.reads_all) locks_.UnlockAll();
+  if (record.reads_all_keys) locks_.UnlockAllToRead();
   for (const BufferedWrite& written : record.writes) locks_.Unlock(written.key);
   for (const std::string& key : record.reads) {
     if (!WR_PLANTED(kTxnReadsNotLocked)) locks_.Unlock(key);
@@ -177,7 +177,7 @@ void Participant::Unlock(const TxnRecord& record) {
 void EncodeTxnRecord(const TxnRecord& record, std::string* out) {
   Writer writer(out);
   writer.U8(std::uint8_t(std::uint8_t(record.state) |
-                         (record.reads_all ? kReadsAll : 0)));
+                         (record.reads_all_keys ? kReadsAllKeysFlag : 0)));
   writer.Varint(record.groups.size());
   for (const GroupId group : record.groups) writer.Id(group);
   writer.Varint(record.writes.size());
@@ -192,10 +192,10 @@ void EncodeTxnRecord(const TxnRecord& record, std::string* out) {
   for (const std::string& key : record.reads) writer.Bytes(key);
   const bool ends = std::any_of(
       record.writes.begin(), record.writes.end(),
-      [](const BufferedWrite& one) { return one.version.expires != 0; });
+      [](const BufferedWrite& one) { return one.version.expires_at_ms != 0; });
   if (!ends) return;
   for (const BufferedWrite& written : record.writes) {
-    writer.Varint(std::uint64_t(written.version.expires));
+    writer.Varint(std::uint64_t(written.version.expires_at_ms));
   }
 }
 
@@ -203,19 +203,19 @@ bool DecodeTxnRecord(Slice bytes, TxnRecord* record) {
   Reader in(bytes);
   *record = {};
   const std::uint8_t head = in.U8();
-  const std::uint8_t state = head & (kReadsAll - 1);
-  record->reads_all = head != state;
+  const std::uint8_t state = head & (kReadsAllKeysFlag - 1);
+  record->reads_all_keys = head != state;
   const bool valid =
-      state <= std::uint8_t(State::kAborted) && head < 2 * kReadsAll;
+      state <= std::uint8_t(State::kAborted) && head < 2 * kReadsAllKeysFlag;
   if (!valid) in.Fail();
   if (in.ok()) record->state = State{state};
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
-    record->groups.push_back(in.As<GroupId>());
+    record->groups.push_back(in.ReadId<GroupId>());
   }
   for (std::size_t n = in.Count(4); n > 0 && in.ok(); --n) {
     BufferedWrite& written = record->writes.emplace_back();
     written.key = in.String();
-    written.version.tag = in.As<OpId>();
+    written.version.tag = in.ReadId<OpId>();
     bool found = false;
     ReadPresence(in, &found, &written.version.is_record);
     const Slice value = in.Bytes();
@@ -226,7 +226,7 @@ bool DecodeTxnRecord(Slice bytes, TxnRecord* record) {
   }
   if (in.ok() && in.remaining() > 0) {
     for (BufferedWrite& written : record->writes) {
-      written.version.expires = std::int64_t(in.Varint());
+      written.version.expires_at_ms = std::int64_t(in.Varint());
     }
   }
   return in.done();

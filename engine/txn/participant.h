@@ -75,12 +75,12 @@ struct TxnRecord {
   // kPrepared only.
   std::vector<BufferedWrite> writes{};
   std::vector<std::string> reads{};  // keys that are read and not written
-  bool reads_all = false;            // a pin: no key may be written
+  bool reads_all_keys = false;       // a pin: no key may be written
   bool operator==(const TxnRecord&) const = default;
 };
 
 // The format, in which each list begins with its length as a varint:
-//   u8      `state`, plus 4 if `reads_all`
+//   u8      `state`, plus 4 if `reads_all_keys`
 //   groups  for each: number varint
 //   writes  for each: key bytes, tag varint, presence (engine/base/presence.h),
 //           value bytes

@@ -15,7 +15,7 @@ Pin::Pin(OpId txn, std::vector<GroupId> groups)
   Send(PinProbe());
 }
 
-Step Pin::Prepare() const {
+Step Pin::MakePrepareStep() const {
   return {.kind = Step::Kind::kPrepare,
           .txns = {txn_},
           .groups = groups_,
@@ -23,24 +23,24 @@ Step Pin::Prepare() const {
                    .ops = {}}};
 }
 
-Step Pin::Forget() const {
+Step Pin::MakeForgetStep() const {
   return {.kind = Step::Kind::kForget, .txns = {txn_}};
 }
 
 void Pin::Send(const Step& step) {
-  for (const GroupId group : groups_) steps_.emplace_back(group, step);
-  outstanding_ = groups_.size();
-  all_yes_ = true;
+  for (const GroupId group : groups_) steps_to_send_.emplace_back(group, step);
+  pending_responses_ = groups_.size();
+  all_voted_yes_ = true;
 }
 
 std::vector<std::pair<GroupId, Step>> Pin::TakeSteps() {
-  return std::exchange(steps_, {});
+  return std::exchange(steps_to_send_, {});
 }
 
 void Pin::Release() {
   if (state_ == State::kProbing) {  // no group has locks
     state_ = State::kRefused;
-    outstanding_ = 0;
+    pending_responses_ = 0;
   }
   if (state_ != State::kLocking && state_ != State::kHeld) return;
   Send({.kind = Step::Kind::kDecide,
@@ -50,34 +50,35 @@ void Pin::Release() {
 }
 
 void Pin::OnResponse(GroupId group, const StepResult* result) {
-  if (outstanding_ == 0) return;
+  if (pending_responses_ == 0) return;
   const bool yes = result != nullptr && result->vote == StepResult::Vote::kYes;
   const bool locked =
       result != nullptr && result->vote == StepResult::Vote::kLocked;
-  if (locked && state_ == State::kLocking && all_yes_ && retries_left_ > 0) {
+  if (locked && state_ == State::kLocking && all_voted_yes_ &&
+      retries_left_ > 0) {
     --retries_left_;
-    steps_.emplace_back(group, Prepare());
+    steps_to_send_.emplace_back(group, MakePrepareStep());
     return;
   }
-  all_yes_ &= yes;
+  all_voted_yes_ &= yes;
   if (result != nullptr && !yes && !locked) std::erase(groups_, group);
-  if (--outstanding_ > 0) return;
+  if (--pending_responses_ > 0) return;
   if (state_ == State::kProbing) {
-    if (!all_yes_) return Release();
+    if (!all_voted_yes_) return Release();
     state_ = State::kLocking;
-    return Send(Prepare());
+    return Send(MakePrepareStep());
   }
   if (state_ == State::kReleasing) {
-    state_ = all_yes_ ? State::kReleased : State::kBroken;
-    Send(Forget());
-  } else if (all_yes_) {
+    state_ = all_voted_yes_ ? State::kReleased : State::kBroken;
+    Send(MakeForgetStep());
+  } else if (all_voted_yes_) {
     state_ = State::kHeld;
     return;
   } else {
     state_ = State::kRefused;
     Send({.kind = Step::Kind::kDecide, .txns = {txn_}, .commit = false});
   }
-  outstanding_ = 0;  // the responses to these last steps are ignored
+  pending_responses_ = 0;  // the responses to these last steps are ignored
 }
 
 }  // namespace wringer::txn

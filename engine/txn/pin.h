@@ -59,17 +59,17 @@ class Pin {
   void Release();
 
  private:
-  Step Prepare() const;
-  Step Forget() const;
+  Step MakePrepareStep() const;
+  Step MakeForgetStep() const;
   void Send(const Step& step);
 
   const OpId txn_;
   std::vector<GroupId> groups_;  // groups that may hold locks
   State state_ = State::kProbing;
-  std::size_t outstanding_ = 0;  // answers that are missing
-  bool all_yes_ = true;
+  std::size_t pending_responses_ = 0;  // answers that are missing
+  bool all_voted_yes_ = true;
   std::size_t retries_left_;  // retries left for groups that answer kLocked
-  std::vector<std::pair<GroupId, Step>> steps_;
+  std::vector<std::pair<GroupId, Step>> steps_to_send_;
 };
 
 }  // namespace wringer::txn

@@ -18,7 +18,7 @@ void EncodeStep(const Step& step, std::string* out) {
   } else if (step.kind == Step::Kind::kDecide) {
     writer.Bool(step.commit);
   } else if (step.kind == Step::Kind::kIndex) {
-    writer.Bytes(step.index);
+    writer.Bytes(step.index_command);
   }
 }
 
@@ -33,7 +33,7 @@ absl::Status DecodeStep(Slice bytes, Step* step, Format format) {
   *step = {};
   step->kind = in.Enum(Step::Kind::kIndex);
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
-    step->txns.push_back(in.As<OpId>());
+    step->txns.push_back(in.ReadId<OpId>());
   }
   const std::size_t count = step->txns.size();
   const bool valid = step->kind == Step::Kind::kIndex    ? count == 0
@@ -42,7 +42,7 @@ absl::Status DecodeStep(Slice bytes, Step* step, Format format) {
   if (!valid) in.Fail();
   if (step->kind == Step::Kind::kPrepare) {
     for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
-      const GroupId group = in.As<GroupId>();
+      const GroupId group = in.ReadId<GroupId>();
       if (!step->groups.empty() && group <= step->groups.back()) in.Fail();
       step->groups.push_back(group);
     }
@@ -53,7 +53,7 @@ absl::Status DecodeStep(Slice bytes, Step* step, Format format) {
   } else if (step->kind == Step::Kind::kDecide) {
     step->commit = in.Bool();
   } else if (step->kind == Step::Kind::kIndex) {
-    step->index = in.String();
+    step->index_command = in.String();
   }
   return in.Finish("step");
 }

@@ -44,7 +44,7 @@ struct Step {
   std::vector<GroupId> groups{};  // kPrepare: all participants, ascending
   Batch part{};                   // kPrepare
   bool commit = false;            // kDecide
-  std::string index{};            // kIndex: the encoded command
+  std::string index_command{};    // kIndex: the encoded command
 
   OpId txn() const { return txns.front(); }
   bool operator==(const Step&) const = default;
@@ -76,7 +76,7 @@ struct StepResult {
 //
 // Decoding returns kInvalidArgument for malformed input.
 void EncodeStep(const Step& step, std::string* out);
-inline bool IsForIndexes(Slice bytes) {
+inline bool IsIndexStep(Slice bytes) {
   return !bytes.empty() && bytes[0] == char(Step::Kind::kIndex);
 }
 // No transaction has the number 0, so executing this step changes nothing.

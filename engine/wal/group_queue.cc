@@ -21,7 +21,7 @@ void GroupQueue::Restart(WalId wal, SegmentNumber segment, std::uint64_t offset,
   segment_ = segment;
   identity_ = SegmentIdentity(wal, segment);
   offset_ = offset;
-  lsn_ = lsn;
+  submitted_lsn_ = lsn;
 }
 
 bool GroupQueue::NeedsRoll(std::uint64_t payload) const {
@@ -38,7 +38,7 @@ void GroupQueue::PushRoll() {
   WorkItem& roll = items_.emplace_back();
   roll.kind = WorkItem::Kind::kRoll;
   roll.segment = segment_;
-  roll.begin = roll.end = lsn_;
+  roll.begin = roll.end = submitted_lsn_;
 }
 
 void GroupQueue::PushAction(absl::AnyInvocable<absl::Status()> action) {
@@ -46,25 +46,25 @@ void GroupQueue::PushAction(absl::AnyInvocable<absl::Status()> action) {
   WorkItem& item = items_.emplace_back();
   item.kind = WorkItem::Kind::kAction;
   item.segment = segment_;
-  item.begin = item.end = lsn_;
+  item.begin = item.end = submitted_lsn_;
   item.action = std::move(action);
 }
 
-RecordLocation GroupQueue::PushRecord(const Spec& spec, Slice head,
+RecordLocation GroupQueue::PushRecord(const RecordOptions& spec, Slice head,
                                       Slice body) {
-  WR_CHECK(spec.durable_lsn <= lsn_);
+  WR_CHECK(spec.durable_lsn <= submitted_lsn_);
   WorkItem& group = OpenGroup();
-  group.records += spec.durable;
+  group.records_to_sync += spec.needs_sync;
   group.has_data |= spec.type == RecordType::kData;
   group.durable_lsn = std::max(group.durable_lsn, spec.durable_lsn);
   RecordLocation place{.segment = segment_, .offset = offset_};
   Append(&group,
          {.file_offset = offset_,
           .type = spec.type,
-          .unsynced = lsn_ - spec.durable_lsn},
+          .unsynced_bytes = submitted_lsn_ - spec.durable_lsn},
          head, body);
   place.size = offset_ - place.offset;
-  place.end = lsn_;
+  place.end = submitted_lsn_;
   return place;
 }
 
@@ -95,7 +95,7 @@ WorkItem& GroupQueue::OpenGroup() {
   WorkItem& group = items_.emplace_back();
   group.segment = segment_;
   group.offset = offset_;
-  group.begin = group.end = lsn_;
+  group.begin = group.end = submitted_lsn_;
   group.bytes.swap(spare_buffer_);
   return group;
 }
@@ -109,7 +109,7 @@ void GroupQueue::CloseLastGroup() {
 }
 
 void GroupQueue::PadGroup(WorkItem* group) {
-  WR_CHECK(group->end == lsn_);
+  WR_CHECK(group->end == submitted_lsn_);
   const std::uint64_t over = offset_ % group_align_;
   if (over == 0) return;
   std::uint64_t room = group_align_ - over;
@@ -118,7 +118,7 @@ void GroupQueue::PadGroup(WorkItem* group) {
   Append(group,
          {.file_offset = offset_,
           .type = RecordType::kPad,
-          .unsynced = kUnsyncedUnknown},
+          .unsynced_bytes = kUnsyncedUnknown},
          zeros, Slice());
 }
 
@@ -127,8 +127,8 @@ void GroupQueue::Append(WorkItem* group, const RecordSpec& spec, Slice head,
   EncodeFramedRecord(identity_, spec, head, body, &group->bytes);
   const std::uint64_t size = kRecordHeaderBytes + head.size() + body.size();
   offset_ += size;
-  lsn_ += size;
-  group->end = lsn_;
+  submitted_lsn_ += size;
+  group->end = submitted_lsn_;
 }
 
 }  // namespace wringer::wal

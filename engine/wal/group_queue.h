@@ -9,7 +9,7 @@
 // group. Nothing here yields or touches a file.
 //
 // Invariant: the queued items cover all LSNs from the end of the last popped
-// item to submitted(), without gaps.
+// item to submitted_lsn(), without gaps.
 #ifndef WR_ENGINE_WAL_GROUP_QUEUE_H_
 #define WR_ENGINE_WAL_GROUP_QUEUE_H_
 
@@ -40,9 +40,9 @@ struct WorkItem {
   Lsn begin;
   Lsn end;
   std::string bytes;
-  std::uint32_t records = 0;  // number of records that must be synced
-  bool has_data = false;      // holds a record of type kData
-  Lsn durable_lsn;            // highest durable LSN in its records
+  std::uint32_t records_to_sync = 0;  // number of records that must be synced
+  bool has_data = false;              // holds a record of type kData
+  Lsn durable_lsn;                    // highest durable LSN in its records
   absl::AnyInvocable<absl::Status()> action;
 };
 
@@ -57,28 +57,28 @@ class GroupQueue {
   bool NeedsRoll(std::uint64_t payload) const;
   void PushRoll();
   void PushAction(absl::AnyInvocable<absl::Status()> action);
-  struct Spec {
+  struct RecordOptions {
     RecordType type = RecordType::kData;
-    bool durable = true;
+    bool needs_sync = true;
     // How far the WAL is synced now. The record stores this for recovery
-    // (recovery.h). REQUIRES: <= submitted().
+    // (recovery.h). REQUIRES: <= submitted_lsn().
     Lsn durable_lsn;
   };
-  RecordLocation PushRecord(const Spec& spec, Slice head, Slice body);
+  RecordLocation PushRecord(const RecordOptions& spec, Slice head, Slice body);
 
   bool empty() const { return items_.empty(); }
   std::size_t size() const { return items_.size(); }
   // The number of records that must be synced in the group that Pop returns
   // next.
-  std::uint32_t records() const {
-    return items_.empty() ? 0 : items_.front().records;
+  std::uint32_t records_to_sync() const {
+    return items_.empty() ? 0 : items_.front().records_to_sync;
   }
   // REQUIRES: !empty().
   WorkItem Pop();
   // Gives a written group's buffer back for reuse.
   void Recycle(std::string bytes);
 
-  Lsn submitted() const { return lsn_; }
+  Lsn submitted_lsn() const { return submitted_lsn_; }
 
  private:
   WorkItem& OpenGroup();
@@ -98,7 +98,7 @@ class GroupQueue {
   SegmentNumber segment_;
   SegmentIdentity identity_;
   std::uint64_t offset_ = kSegmentHeaderBytes;
-  Lsn lsn_;
+  Lsn submitted_lsn_;
 };
 
 }  // namespace wringer::wal

@@ -28,8 +28,8 @@ std::optional<SegmentHeader> DecodeHeaderCopy(Slice copy) {
   SegmentHeader header;
   header.wal = WalId(r.U64());
   header.number = SegmentNumber(r.U64());
-  header.start = Lsn(r.U64());
-  header.durable = Lsn(r.U64());
+  header.start_lsn = Lsn(r.U64());
+  header.durable_lsn = Lsn(r.U64());
   const std::uint32_t crc = r.U32();
   if (!r.ok() || magic != kSegmentMagic || version != kFormatVersion) {
     return std::nullopt;
@@ -47,8 +47,8 @@ std::string EncodeSegmentHeader(const SegmentHeader& header) {
   w.U32(kFormatVersion);
   w.U64(header.wal.value());
   w.U64(header.number.value());
-  w.U64(header.start.value());
-  w.U64(header.durable.value());
+  w.U64(header.start_lsn.value());
+  w.U64(header.durable_lsn.value());
   w.Flush();
   WR_CHECK(copy.size() == kHeaderFieldBytes);
   w.U32(Crc32c(copy));
@@ -80,7 +80,7 @@ void EncodeFramedRecord(const SegmentIdentity& identity, const RecordSpec& spec,
   const std::uint64_t length = head.size() + body.size();
   WR_CHECK(length <= kPayloadBytesMax);
   const std::uint64_t unsynced =
-      std::min<std::uint64_t>(spec.unsynced, kUnsyncedUnknown);
+      std::min<std::uint64_t>(spec.unsynced_bytes, kUnsyncedUnknown);
   const auto type = static_cast<std::uint64_t>(spec.type);
   // Build the header from whole words: the CPU would stall if the checksum read
   // words that were just written byte by byte.
@@ -108,7 +108,7 @@ std::optional<RecordView> ParseUnchecked(Slice rest) {
   Reader r(rest.substr(4));
   const std::uint64_t length = r.U32();
   RecordView record;
-  record.unsynced = r.U32();
+  record.unsynced_bytes = r.U32();
   record.type = static_cast<RecordType>(type);
   if (length > rest.size() - kRecordHeaderBytes) return std::nullopt;
   record.payload = rest.substr(kRecordHeaderBytes, length);

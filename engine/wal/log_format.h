@@ -53,9 +53,9 @@ struct SegmentHeader {
   WalId wal;
   SegmentNumber number;
   // LSN of the first record byte in this segment.
-  Lsn start;
+  Lsn start_lsn;
   // Durable LSN when the segment was created.
-  Lsn durable;
+  Lsn durable_lsn;
   bool operator==(const SegmentHeader&) const = default;
 };
 
@@ -81,17 +81,17 @@ class SegmentIdentity {
 struct RecordView {
   RecordType type = RecordType::kData;
   // LSN of this record minus the durable LSN when it was encoded.
-  std::uint32_t unsynced = 0;
+  std::uint32_t unsynced_bytes = 0;
   Slice payload;
   std::uint64_t size() const { return kRecordHeaderBytes + payload.size(); }
 };
-// Value of `unsynced` in padding, and if the difference does not fit.
+// Value of `unsynced_bytes` in padding, and if the difference does not fit.
 inline constexpr std::uint32_t kUnsyncedUnknown = 0xffffffff;
 
 struct RecordSpec {
   std::uint64_t file_offset = 0;
   RecordType type = RecordType::kData;
-  std::uint64_t unsynced = 0;  // clamped to kUnsyncedUnknown
+  std::uint64_t unsynced_bytes = 0;  // clamped to kUnsyncedUnknown
 };
 
 // Appends one record, whose payload is `head` then `body`, to `*out`.

@@ -32,11 +32,11 @@ class Recoverer {
     result_.wal = expected;
   }
 
-  absl::StatusOr<Recovered> Run();
+  absl::StatusOr<RecoveredWal> Run();
 
  private:
   absl::Status LoadHeaders();
-  void DiscardUnfinished();
+  void DiscardUnfinishedSegments();
   absl::Status FindWatermark();
   absl::Status Replay(std::size_t i);
   void Scan(std::size_t i, Slice bytes);
@@ -44,7 +44,7 @@ class Recoverer {
   void CheckAfterLastSegment(const Candidate& last, Lsn data_end, bool sealed);
   void ReportLostBeginning(std::size_t first);
   void OnHole(Lsn begin, Lsn end, CorruptionKind kind, bool promised);
-  void Report(const Corruption& corruption);
+  void ReportCorruption(const Corruption& corruption);
   void TruncateAt(std::size_t i, std::uint64_t offset);
 
   // Reads the file of candidate i, and sets unreadable_ and intact_.
@@ -61,9 +61,9 @@ class Recoverer {
   const Candidate* NextReadable(std::size_t i) const;
   // The file offset at which the LSNs of the next readable segment would begin
   // in candidate i. The file size if there is no such segment.
-  std::uint64_t LimitOf(std::size_t i) const;
+  std::uint64_t SegmentEndOffset(std::size_t i) const;
   static Lsn LsnAt(const Candidate& c, std::uint64_t offset) {
-    return c.header->start + (offset - kSegmentHeaderBytes);
+    return c.header->start_lsn + (offset - kSegmentHeaderBytes);
   }
   SegmentIdentity IdentityOf(const Candidate& c) const {
     return {*result_.wal, c.number};
@@ -78,29 +78,29 @@ class Recoverer {
   bool cut_ = false;  // the torn tail was found
   std::vector<FileRange> unreadable_;  // sectors, ascending
   std::uint64_t intact_ = 0;  // offset of the first gap in the first read
-  Recovered result_;
+  RecoveredWal result_;
 };
 
-absl::StatusOr<Recovered> Recoverer::Run() {
+absl::StatusOr<RecoveredWal> Recoverer::Run() {
   WR_RETURN_IF_ERROR(LoadHeaders());
-  DiscardUnfinished();
+  DiscardUnfinishedSegments();
   WR_RETURN_IF_ERROR(FindWatermark());
   bool begun = false;
   for (std::size_t i = 0; i < candidates_.size() && !cut_; ++i) {
     if (!candidates_[i].header.has_value()) continue;
     if (!begun) {
-      cursor_ = result_.begin = candidates_[i].header->start;
+      cursor_ = result_.begin = candidates_[i].header->start_lsn;
       ReportLostBeginning(i);
     }
     begun = true;
     WR_RETURN_IF_ERROR(Replay(i));
   }
   if (!begun && !candidates_.empty()) CheckAfterLastSegment({}, Lsn(0), false);
-  if (!cut_ && cursor_ < result_.watermark) {
-    OnHole(cursor_, result_.watermark, CorruptionKind::kMissing,
+  if (!cut_ && cursor_ < result_.synced_watermark) {
+    OnHole(cursor_, result_.synced_watermark, CorruptionKind::kMissing,
            /*promised=*/true);
   }
-  result_.end = std::max(cursor_, result_.watermark);
+  result_.end = std::max(cursor_, result_.synced_watermark);
   return std::move(result_);
 }
 
@@ -108,7 +108,7 @@ absl::Status Recoverer::LoadHeaders() {
   WR_ASSIGN_OR_RETURN(const auto numbers, ListSegments(files_, directory_));
   Lsn start;
   for (const SegmentNumber number : numbers) {
-    result_.next_number = number.next();
+    result_.next_segment_number = number.next();
     Candidate c{.number = number, .header = std::nullopt};
     WR_ASSIGN_OR_RETURN(auto file, files_->Open(SegmentPath(directory_, number),
                                                 {.read_only = true}));
@@ -122,11 +122,12 @@ absl::Status Recoverer::LoadHeaders() {
       // Reject a header that is intact but belongs to another WAL, another
       // file, or an older version of this file.
       const bool ours = c.header->wal == *result_.wal &&
-                        c.header->number == number && c.header->start >= start;
+                        c.header->number == number &&
+                        c.header->start_lsn >= start;
       if (!ours) c.header.reset();
     }
     if (c.header.has_value()) {
-      start = c.header->start;
+      start = c.header->start_lsn;
     } else {
       WR_MARK(kWalHeaderUnreadable);
     }
@@ -138,11 +139,11 @@ absl::Status Recoverer::LoadHeaders() {
 // Lists for removal the unreadable segments at the end that are no larger than
 // a header. They were being created when the node crashed. They hold no
 // records, because a segment is used only after its header is durable.
-void Recoverer::DiscardUnfinished() {
+void Recoverer::DiscardUnfinishedSegments() {
   while (!candidates_.empty()) {
     const Candidate& last = candidates_.back();
     if (last.header.has_value() || last.size > kSegmentHeaderBytes) break;
-    result_.remove.push_back(last.number);
+    result_.segments_to_remove.push_back(last.number);
     candidates_.pop_back();
   }
 }
@@ -150,7 +151,8 @@ void Recoverer::DiscardUnfinished() {
 absl::Status Recoverer::FindWatermark() {
   for (const Candidate& c : candidates_) {
     if (!c.header.has_value()) continue;
-    result_.watermark = std::max(result_.watermark, c.header->durable);
+    result_.synced_watermark =
+        std::max(result_.synced_watermark, c.header->durable_lsn);
   }
   // Records may store a higher durable LSN than the headers. Segments that end
   // at or before the watermark cannot raise it, so skip them.
@@ -158,15 +160,17 @@ absl::Status Recoverer::FindWatermark() {
     const Candidate& c = candidates_[i];
     if (!c.header.has_value()) continue;
     const Candidate* next = NextReadable(i);
-    if (next != nullptr && next->header->start <= result_.watermark) continue;
+    if (next != nullptr && next->header->start_lsn <= result_.synced_watermark)
+      continue;
     WR_ASSIGN_OR_RETURN(const std::string bytes, ReadAll(i));
-    SegmentScanner scanner(IdentityOf(c), bytes, LimitOf(i), intact_);
+    SegmentScanner scanner(IdentityOf(c), bytes, SegmentEndOffset(i), intact_);
     while (scanner.Next()) {
       if (scanner.is_gap()) continue;
       const Lsn lsn = LsnAt(c, scanner.begin());
-      const std::uint32_t unsynced = scanner.record().unsynced;
+      const std::uint32_t unsynced = scanner.record().unsynced_bytes;
       if (unsynced == kUnsyncedUnknown || unsynced > lsn.value()) continue;
-      result_.watermark = std::max(result_.watermark, lsn - unsynced);
+      result_.synced_watermark =
+          std::max(result_.synced_watermark, lsn - unsynced);
     }
   }
   return absl::OkStatus();
@@ -174,7 +178,7 @@ absl::Status Recoverer::FindWatermark() {
 
 absl::Status Recoverer::Replay(std::size_t i) {
   const Candidate& c = candidates_[i];
-  result_.segments.push_back({c.number, c.header->start});
+  result_.segments.push_back({c.number, c.header->start_lsn});
   WR_ASSIGN_OR_RETURN(const std::string bytes, ReadAll(i));
   Scan(i, bytes);
   sink_->OnSegmentEnd();
@@ -184,7 +188,7 @@ absl::Status Recoverer::Replay(std::size_t i) {
 
 void Recoverer::Scan(std::size_t i, Slice bytes) {
   const Candidate& c = candidates_[i];
-  SegmentScanner scanner(IdentityOf(c), bytes, LimitOf(i), intact_);
+  SegmentScanner scanner(IdentityOf(c), bytes, SegmentEndOffset(i), intact_);
   while (scanner.Next()) {
     const Lsn begin = LsnAt(c, scanner.begin());
     const Lsn end = LsnAt(c, scanner.end());
@@ -193,14 +197,15 @@ void Recoverer::Scan(std::size_t i, Slice bytes) {
       const Slice rest = bytes.substr(scanner.begin());
       if (scanner.end() == bytes.size() &&
           rest.find_first_not_of('\0') == Slice::npos &&
-          begin >= result_.watermark && NextReadable(i) == nullptr &&
+          begin >= result_.synced_watermark && NextReadable(i) == nullptr &&
           !UnreadableFrom(scanner.begin())) {
-        result_.truncate = c.number;
-        result_.truncate_to = scanner.begin();
+        result_.segment_to_truncate = c.number;
+        result_.truncate_offset = scanner.begin();
         break;
       }
-      OnHole(begin, end, CorruptionKind::kCorrupt,
-             begin < result_.watermark || UnreadableFrom(scanner.begin()));
+      OnHole(
+          begin, end, CorruptionKind::kCorrupt,
+          begin < result_.synced_watermark || UnreadableFrom(scanner.begin()));
       if (cut_) {
         TruncateAt(i, scanner.begin());
         return;
@@ -215,12 +220,13 @@ void Recoverer::Scan(std::size_t i, Slice bytes) {
   const Candidate* next = NextReadable(i);
   if (next == nullptr) {
     CheckAfterLastSegment(c, cursor_, scanner.sealed());
-  } else if (cursor_ < next->header->start) {
+  } else if (cursor_ < next->header->start_lsn) {
     const bool adjacent = next->number == c.number.next();
-    OnHole(cursor_, next->header->start,
+    OnHole(cursor_, next->header->start_lsn,
            adjacent ? CorruptionKind::kCorrupt : CorruptionKind::kMissing,
-           cursor_ < result_.watermark);
-    if (cut_) TruncateAt(i, kSegmentHeaderBytes + (cursor_ - c.header->start));
+           cursor_ < result_.synced_watermark);
+    if (cut_)
+      TruncateAt(i, kSegmentHeaderBytes + (cursor_ - c.header->start_lsn));
   }
 }
 
@@ -228,14 +234,14 @@ void Recoverer::Scan(std::size_t i, Slice bytes) {
 // to result_.tail. Skips unreadable sectors, so that they are not overwritten
 // and the next recovery detects them too.
 void Recoverer::KeepTail(const Candidate& c, Slice bytes) {
-  const Lsn begin = std::max(c.header->start, result_.watermark);
+  const Lsn begin = std::max(c.header->start_lsn, result_.synced_watermark);
   if (begin >= cursor_) return;
   const auto keep = [&](std::uint64_t from, std::uint64_t to) {
     if (from >= to) return;
     result_.tail.push_back(
         {c.number, from, std::string(bytes.substr(from, to - from))});
   };
-  std::uint64_t from = kSegmentHeaderBytes + (begin - c.header->start);
+  std::uint64_t from = kSegmentHeaderBytes + (begin - c.header->start_lsn);
   const std::uint64_t to =
       std::min<std::uint64_t>(bytes.size(), from + (cursor_ - begin));
   for (const FileRange& sector : unreadable_) {
@@ -254,7 +260,7 @@ void Recoverer::ReportLostBeginning(std::size_t first) {
       candidates_.begin(), candidates_.begin() + std::ptrdiff_t(first),
       [](const Candidate& c) { return c.size > kSegmentHeaderBytes; });
   if (!lost) return;
-  Report({cursor_, cursor_, CorruptionKind::kMissing});
+  ReportCorruption({cursor_, cursor_, CorruptionKind::kMissing});
 }
 
 // Checks whether segments after the last readable one are missing.
@@ -271,8 +277,9 @@ void Recoverer::CheckAfterLastSegment(const Candidate& last, Lsn data_end,
   // Give the missing segment a range of LSNs, so that later recoveries still
   // see the hole. The range must be at least as large as the seal.
   const Lsn end = data_end + std::max(lost_bytes, kSealBytes);
-  Report({data_end, end, CorruptionKind::kMissing});
-  result_.next_number = std::max(result_.next_number, last.number + 2);
+  ReportCorruption({data_end, end, CorruptionKind::kMissing});
+  result_.next_segment_number =
+      std::max(result_.next_segment_number, last.number + 2);
 }
 
 // Handles a range [begin, end) without records. It is corruption if `promised`
@@ -282,10 +289,10 @@ void Recoverer::OnHole(Lsn begin, Lsn end, CorruptionKind kind, bool promised) {
     cut_ = true;
     return;
   }
-  Report({begin, end, kind});
+  ReportCorruption({begin, end, kind});
 }
 
-void Recoverer::Report(const Corruption& corruption) {
+void Recoverer::ReportCorruption(const Corruption& corruption) {
   if (corruption.kind == CorruptionKind::kCorrupt) {
     WR_MARK(kWalDamagedMiddle);
   } else {
@@ -300,20 +307,20 @@ void Recoverer::TruncateAt(std::size_t i, std::uint64_t offset) {
   WR_MARK(kWalTornTail);
   const Candidate& c = candidates_[i];
   cursor_ = LsnAt(c, offset);
-  result_.watermark = std::min(result_.watermark, cursor_);
+  result_.synced_watermark = std::min(result_.synced_watermark, cursor_);
   if (WR_MUTANT(kWalAppendAfterTornTail)) {
     // The planted bug: continues at the end of the file, after the torn bytes.
     cursor_ = LsnAt(c, std::max(offset, c.size));
-    result_.watermark = cursor_;
+    result_.synced_watermark = cursor_;
     return;
   }
   result_.torn_bytes = c.size - std::min(offset, c.size);
-  result_.truncate = c.number;
-  result_.truncate_to = offset;
+  result_.segment_to_truncate = c.number;
+  result_.truncate_offset = offset;
   for (std::size_t j = i + 1; j < candidates_.size(); ++j) {
     const std::uint64_t size = candidates_[j].size;
     result_.torn_bytes += size - std::min(size, kSegmentHeaderBytes);
-    result_.remove.push_back(candidates_[j].number);
+    result_.segments_to_remove.push_back(candidates_[j].number);
   }
 }
 
@@ -335,7 +342,8 @@ absl::StatusOr<std::string> Recoverer::ReadAll(std::size_t i) {
 absl::Status Recoverer::ReadGapsAgain(std::size_t i, env::File* file,
                                       std::string* bytes) {
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;
-  SegmentScanner scanner(IdentityOf(candidates_[i]), *bytes, LimitOf(i));
+  SegmentScanner scanner(IdentityOf(candidates_[i]), *bytes,
+                         SegmentEndOffset(i));
   while (scanner.Next()) {
     if (scanner.is_gap()) gaps.emplace_back(scanner.begin(), scanner.end());
   }
@@ -356,28 +364,28 @@ const Candidate* Recoverer::NextReadable(std::size_t i) const {
   return nullptr;
 }
 
-std::uint64_t Recoverer::LimitOf(std::size_t i) const {
+std::uint64_t Recoverer::SegmentEndOffset(std::size_t i) const {
   const Candidate* next = NextReadable(i);
   if (next == nullptr) return candidates_[i].size;
   return kSegmentHeaderBytes +
-         (next->header->start - candidates_[i].header->start);
+         (next->header->start_lsn - candidates_[i].header->start_lsn);
 }
 
 }  // namespace
 
-absl::StatusOr<Recovered> RecoverWal(env::FileSystem* files, Slice directory,
-                                     std::optional<WalId> expected,
-                                     TailPolicy tail, RecordSink* sink) {
+absl::StatusOr<RecoveredWal> RecoverWal(env::FileSystem* files, Slice directory,
+                                        std::optional<WalId> expected,
+                                        TailPolicy tail, RecordSink* sink) {
   return Recoverer(files, directory, expected, tail, sink).Run();
 }
 
 absl::Status RepairWal(env::FileSystem* files, Slice directory,
-                       const Recovered& recovered) {
-  for (const SegmentNumber number : recovered.remove) {
+                       const RecoveredWal& recovered) {
+  for (const SegmentNumber number : recovered.segments_to_remove) {
     WR_RETURN_IF_ERROR(files->Remove(SegmentPath(directory, number)));
   }
   // The removal must be durable before a new segment reuses one of the numbers.
-  if (!recovered.remove.empty()) {
+  if (!recovered.segments_to_remove.empty()) {
     WR_RETURN_IF_ERROR(files->SyncDirectory(directory));
   }
   for (const RecoveredSegment& segment : recovered.segments) {
@@ -386,11 +394,11 @@ absl::Status RepairWal(env::FileSystem* files, Slice directory,
     };
     const bool rewrite =
         std::any_of(recovered.tail.begin(), recovered.tail.end(), ours);
-    const bool truncate = recovered.truncate == segment.number;
+    const bool truncate = recovered.segment_to_truncate == segment.number;
     if (!rewrite && !truncate) continue;
     WR_ASSIGN_OR_RETURN(
         auto file, files->Open(SegmentPath(directory, segment.number), {}));
-    if (truncate) WR_RETURN_IF_ERROR(file->Truncate(recovered.truncate_to));
+    if (truncate) WR_RETURN_IF_ERROR(file->Truncate(recovered.truncate_offset));
     for (const SegmentBytes& part : recovered.tail) {
       if (!ours(part)) continue;
       WR_CHECK(part.offset >= kSegmentHeaderBytes);

@@ -66,7 +66,7 @@ class RecordSink {
 
 struct RecoveredSegment {
   SegmentNumber number;
-  Lsn start;
+  Lsn start_lsn;
 };
 
 struct SegmentBytes {
@@ -75,7 +75,7 @@ struct SegmentBytes {
   std::string bytes;
 };
 
-struct Recovered {
+struct RecoveredWal {
   // `expected` if it was given; else the id in the first intact header, if any.
   std::optional<WalId> wal;
   // The WAL holds LSNs [begin, end). Records before `begin` were either removed
@@ -83,17 +83,17 @@ struct Recovered {
   Lsn begin;
   Lsn end;
   // W (see above): the highest LSN known to have been synced before this boot.
-  Lsn watermark;
+  Lsn synced_watermark;
   std::vector<Corruption> corruption;
   std::uint64_t torn_bytes = 0;
   // Readable segments that hold [begin, end), ascending.
   std::vector<RecoveredSegment> segments;
   // Higher than the number of any existing file.
-  SegmentNumber next_number{1};
+  SegmentNumber next_segment_number{1};
   // The changes with which RepairWal makes the truncation permanent.
-  std::vector<SegmentNumber> remove;
-  std::optional<SegmentNumber> truncate;
-  std::uint64_t truncate_to = 0;
+  std::vector<SegmentNumber> segments_to_remove;
+  std::optional<SegmentNumber> segment_to_truncate;
+  std::uint64_t truncate_offset = 0;
   // Only with TailPolicy::kRewrite: the bytes of [watermark, end), as they were
   // when their records were passed to the sink.
   std::vector<SegmentBytes> tail;
@@ -109,9 +109,9 @@ enum class TailPolicy : std::uint8_t {
 // to `sink`. If `expected` is given, segments of another WAL count as
 // unreadable. Changes nothing on disk. Accepts any bytes: it returns only file
 // system errors, and never kDataLoss. May yield.
-absl::StatusOr<Recovered> RecoverWal(env::FileSystem* files, Slice directory,
-                                     std::optional<WalId> expected,
-                                     TailPolicy tail, RecordSink* sink);
+absl::StatusOr<RecoveredWal> RecoverWal(env::FileSystem* files, Slice directory,
+                                        std::optional<WalId> expected,
+                                        TailPolicy tail, RecordSink* sink);
 
 // Performs the truncation that `recovered` describes, and writes
 // `recovered.tail` again. A sync alone does not make the tail durable: after a
@@ -121,7 +121,7 @@ absl::StatusOr<Recovered> RecoverWal(env::FileSystem* files, Slice directory,
 // again. If the node crashes during this call, the next recovery finds the same
 // records, except that part of the tail may be missing. May yield.
 absl::Status RepairWal(env::FileSystem* files, Slice directory,
-                       const Recovered& recovered);
+                       const RecoveredWal& recovered);
 
 }  // namespace wringer::wal
 

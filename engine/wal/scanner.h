@@ -45,14 +45,14 @@ class SegmentScanner {
 
   const SegmentIdentity identity_;
   const Slice bytes_;
-  const std::uint64_t intact_;
+  const std::uint64_t verified_end_;
   bool is_gap_ = false;
   bool sealed_ = false;
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = kSegmentHeaderBytes;
   RecordView record_;
-  // The CRCs of the first 0, 1, 2, ... times kPrefixStep bytes.
-  std::vector<std::uint32_t> prefixes_{0};
+  // The CRCs of the first 0, 1, 2, ... times kPrefixCrcStepBytes bytes.
+  std::vector<std::uint32_t> prefix_crcs_{0};
 };
 
 }  // namespace wringer::wal

@@ -20,9 +20,9 @@ Wal::~Wal() {
   if (writer_.use_count() > 1) writer_->Close();
 }
 
-absl::StatusOr<Recovered> Wal::Open(RecordSink* sink,
-                                    std::optional<WalId> expected) {
-  WR_ASSIGN_OR_RETURN(Recovered found, writer_->Open(sink, expected));
+absl::StatusOr<RecoveredWal> Wal::Open(RecordSink* sink,
+                                       std::optional<WalId> expected) {
+  WR_ASSIGN_OR_RETURN(RecoveredWal found, writer_->Open(sink, expected));
   writer_->env()->fibers->Spawn("wal", [writer = writer_] { writer->Run(); });
   if (writer_->syncs_in_background()) {
     writer_->env()->fibers->Spawn("wal.sync",
@@ -31,7 +31,7 @@ absl::StatusOr<Recovered> Wal::Open(RecordSink* sink,
   return found;
 }
 
-RecordLocation Wal::Submit(Promise promise, Slice head, Slice body) {
+RecordLocation Wal::Submit(RecordDurability promise, Slice head, Slice body) {
   return writer_->Submit(promise, head, body);
 }
 
@@ -44,11 +44,11 @@ void Wal::SubmitDropBefore(Lsn lsn) { writer_->SubmitDropBefore(lsn); }
 absl::Status Wal::status() const { return writer_->status(); }
 void Wal::Resume() { writer_->Resume(); }
 WalId Wal::id() const { return writer_->id(); }
-Lsn Wal::submitted() const { return writer_->submitted(); }
-Lsn Wal::written() const { return writer_->written(); }
-Lsn Wal::durable() const { return writer_->durable(); }
-Lsn Wal::synced() const { return writer_->synced(); }
-Lsn Wal::proven() const { return writer_->proven(); }
+Lsn Wal::submitted_lsn() const { return writer_->submitted_lsn(); }
+Lsn Wal::written_lsn() const { return writer_->written_lsn(); }
+Lsn Wal::durable_lsn() const { return writer_->durable_lsn(); }
+Lsn Wal::synced_lsn() const { return writer_->synced_lsn(); }
+Lsn Wal::loss_detectable_lsn() const { return writer_->loss_detectable_lsn(); }
 WalStats Wal::stats() const { return writer_->stats(); }
 
 std::string Wal::SegmentPathOf(SegmentNumber segment) const {

@@ -8,9 +8,9 @@
 //
 // One fiber writes. The records that are submitted while it is busy form the
 // next "group". A group takes one WriteAt. Under SyncPolicy::kEvery and kGroup,
-// it also takes one DataSync if it has a Promise::kDurable record. A sync makes
-// durable only the data written before it began, so a record that arrives
-// during a sync waits for the next sync.
+// it also takes one DataSync if it has a RecordDurability::kDurable record. A
+// sync makes durable only the data written before it began, so a record that
+// arrives during a sync waits for the next sync.
 //
 // After a failed write or sync the WAL accepts nothing more, because the
 // contents of its tail are unknown: a second sync on the file may succeed
@@ -61,7 +61,7 @@ class WalListener {
 // The `end` of a refused record.
 inline constexpr Lsn kNeverDurable{~std::uint64_t{0}};
 
-enum class Promise : std::uint8_t {
+enum class RecordDurability : std::uint8_t {
   kDurable,   // sync the record's group, if the policy syncs groups
   kBuffered,  // only write it; a later sync will include it
 };
@@ -91,12 +91,13 @@ class Wal {
   // yield. Corrupt records are reported to `sink`, not as an error: the caller
   // decides whether the loss is acceptable. Returns kDataLoss if nothing is
   // left of the `expected` WAL; later starts then fail in the same way.
-  absl::StatusOr<Recovered> Open(RecordSink* sink,
-                                 std::optional<WalId> expected = std::nullopt);
+  absl::StatusOr<RecoveredWal> Open(
+      RecordSink* sink, std::optional<WalId> expected = std::nullopt);
 
   // Appends a record of `head` then `body` and returns its position. Does not
   // yield. After an error the record is refused: `end` is kNeverDurable.
-  RecordLocation Submit(Promise promise, Slice head, Slice body = Slice());
+  RecordLocation Submit(RecordDurability promise, Slice head,
+                        Slice body = Slice());
   // Calls `action` on the writer fiber; `action` may yield. At that time, all
   // earlier records are as durable as the policy makes them (kInterval:
   // synced), and no later record has been written. If `action` returns an
@@ -114,17 +115,17 @@ class Wal {
   void Resume();
 
   WalId id() const;
-  Lsn submitted() const;
-  Lsn written() const;
+  Lsn submitted_lsn() const;
+  Lsn written_lsn() const;
   // The LSN last reported to OnDurable.
-  Lsn durable() const;
+  Lsn durable_lsn() const;
   // The end of the records that would survive a power loss now. Does not depend
   // on what was reported to OnDurable.
-  Lsn synced() const;
+  Lsn synced_lsn() const;
   // Recovery would detect the loss of any record that ends at or before this
   // LSN. This holds even if one sector of the WAL is corrupt, because another
   // sector stores that the record was durable.
-  Lsn proven() const;
+  Lsn loss_detectable_lsn() const;
   WalStats stats() const;
   std::string SegmentPathOf(SegmentNumber segment) const;
 

@@ -35,7 +35,7 @@ WalId RandomWalId(const env::Env& env, Slice directory) {
   for (const char c : directory) {
     entity = Mix64(entity ^ static_cast<unsigned char>(c));
   }
-  const std::uint64_t id = env.Stream(Purpose("wal.id"), entity).Next();
+  const std::uint64_t id = env.Stream(PurposeId("wal.id"), entity).Next();
   return WalId(id == 0 ? 1 : id);
 }
 
@@ -47,21 +47,21 @@ WalWriter::WalWriter(const WalOptions& options, std::string directory,
       directory_(std::move(directory)),
       env_(env),
       listener_(listener),
-      wake_(env->fibers),
-      wake_syncs_(env->fibers),
-      syncing_(env->fibers),
+      writer_wakeup_(env->fibers),
+      sync_wakeup_(env->fibers),
+      sync_mutex_(env->fibers),
       queue_(options, env->files->Device()) {
   WR_CHECK(listener != nullptr);
   WR_CHECK(options_.segment > kSegmentHeaderBytes);
 }
 
-absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
-                                          std::optional<WalId> expected) {
+absl::StatusOr<RecoveredWal> WalWriter::Open(RecordSink* sink,
+                                             std::optional<WalId> expected) {
   WR_CHECK(file_ == nullptr);
   WR_RETURN_IF_ERROR(MakeDirectory(env_->files, directory_));
   const bool keeps_promises = options_.sync != SyncPolicy::kNone;
   WR_ASSIGN_OR_RETURN(
-      Recovered found,
+      RecoveredWal found,
       RecoverWal(env_->files, directory_, expected,
                  keeps_promises ? TailPolicy::kRewrite : TailPolicy::kLeave,
                  sink));
@@ -77,10 +77,10 @@ absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
   if (WR_PLANTED(kWalTrustsPageCache)) found.tail.clear();
   WR_RETURN_IF_ERROR(RepairWal(env_->files, directory_, found));
   found.tail.clear();
-  written_ = durable_ = found.end;
-  synced_ = keeps_promises ? found.end : found.watermark;
+  written_lsn_ = durable_lsn_ = found.end;
+  synced_lsn_ = keeps_promises ? found.end : found.synced_watermark;
   WR_RETURN_IF_ERROR(StartSegment(found));
-  if (env_->trace->on(env::Component::kLog)) {
+  if (env_->trace->enabled(env::Component::kLog)) {
     env_->trace->Log(env::Component::kLog, "wal.open",
                      absl::StrCat(directory_, " end=", found.end.value(),
                                   " torn=", found.torn_bytes,
@@ -91,35 +91,35 @@ absl::StatusOr<Recovered> WalWriter::Open(RecordSink* sink,
 
 // Every boot writes to a new segment. So the segment holds no bytes of an
 // earlier boot, and its file descriptor has no earlier I/O error.
-absl::Status WalWriter::StartSegment(const Recovered& found) {
+absl::Status WalWriter::StartSegment(const RecoveredWal& found) {
   const SegmentHeader header{.wal = id_,
-                             .number = found.next_number,
-                             .start = found.end,
-                             .durable = synced_};
+                             .number = found.next_segment_number,
+                             .start_lsn = found.end,
+                             .durable_lsn = synced_lsn_};
   WR_ASSIGN_OR_RETURN(file_, CreateSegment(env_->files, directory_, header));
   ++stats_.segments_created;
   stats_.bytes_written += kSegmentHeaderBytes;
   ++stats_.syncs;
-  recorded_durable_lsn_ = synced_data_ = synced_;
-  next_proven_ = proven_ = synced_;
+  recorded_durable_lsn_ = synced_data_end_ = synced_lsn_;
+  next_detectable_lsn_ = loss_detectable_lsn_ = synced_lsn_;
   segments_.assign(found.segments.begin(), found.segments.end());
   if (options_.sync != SyncPolicy::kNone) {
     WR_RETURN_IF_ERROR(SealLastSegment(found, header.number));
   }
   RemoveEmptySegments(found);
-  segments_.push_back({header.number, header.start});
-  queue_.Restart(id_, header.number, kSegmentHeaderBytes, header.start);
+  segments_.push_back({header.number, header.start_lsn});
+  queue_.Restart(id_, header.number, kSegmentHeaderBytes, header.start_lsn);
   return absl::OkStatus();
 }
 
-absl::Status WalWriter::SealLastSegment(const Recovered& found,
+absl::Status WalWriter::SealLastSegment(const RecoveredWal& found,
                                         SegmentNumber next) {
   if (found.segments.empty()) return absl::OkStatus();
   const RecoveredSegment& last = found.segments.back();
-  if (last.start == found.end) return absl::OkStatus();
+  if (last.start_lsn == found.end) return absl::OkStatus();
   WR_ASSIGN_OR_RETURN(
       auto file, env_->files->Open(SegmentPath(directory_, last.number), {}));
-  const std::uint64_t end = kSegmentHeaderBytes + (found.end - last.start);
+  const std::uint64_t end = kSegmentHeaderBytes + (found.end - last.start_lsn);
   // If the size differs, the segment is already sealed or its end is missing.
   // In both cases recovery can detect that another segment follows.
   if (file->Size() != end) return absl::OkStatus();
@@ -134,8 +134,8 @@ absl::Status WalWriter::SealLastSegment(const Recovered& found,
 }
 
 // Removes segments without records, left by boots that wrote nothing.
-void WalWriter::RemoveEmptySegments(const Recovered& found) {
-  while (!segments_.empty() && segments_.back().start == found.end) {
+void WalWriter::RemoveEmptySegments(const RecoveredWal& found) {
+  while (!segments_.empty() && segments_.back().start_lsn == found.end) {
     const absl::Status removed =
         env_->files->Remove(SegmentPath(directory_, segments_.back().number));
     if (!removed.ok() && !absl::IsNotFound(removed)) return;
@@ -143,10 +143,12 @@ void WalWriter::RemoveEmptySegments(const Recovered& found) {
   }
 }
 
-RecordLocation WalWriter::Submit(Promise promise, Slice head, Slice body) {
+RecordLocation WalWriter::Submit(RecordDurability promise, Slice head,
+                                 Slice body) {
   if (!status_.ok()) return {.end = kNeverDurable};
-  GroupQueue::Spec spec{.durable = promise == Promise::kDurable,
-                        .durable_lsn = std::min(synced_, queue_.submitted())};
+  GroupQueue::RecordOptions spec{
+      .needs_sync = promise == RecordDurability::kDurable,
+      .durable_lsn = std::min(synced_lsn_, queue_.submitted_lsn())};
   if (queue_.NeedsRoll(head.size() + body.size())) {
     queue_.PushRoll();
     const std::string preamble = listener_->SegmentPreamble();
@@ -154,14 +156,14 @@ RecordLocation WalWriter::Submit(Promise promise, Slice head, Slice body) {
   }
   recorded_durable_lsn_ = std::max(recorded_durable_lsn_, spec.durable_lsn);
   const RecordLocation place = queue_.PushRecord(spec, head, body);
-  wake_.WakeOne();
+  writer_wakeup_.WakeOne();
   return place;
 }
 
 void WalWriter::SubmitAction(absl::AnyInvocable<absl::Status()> action) {
   if (!status_.ok()) return;
   queue_.PushAction(std::move(action));
-  wake_.WakeOne();
+  writer_wakeup_.WakeOne();
 }
 
 void WalWriter::SubmitDropBefore(Lsn lsn) {
@@ -183,11 +185,11 @@ void WalWriter::Run() {
     const auto sync_failed = [this] {
       return !sync_error_.ok() && status_.ok();
     };
-    while (queue_.empty() && !sync_failed() && !closing_) wake_.Wait();
+    while (queue_.empty() && !sync_failed() && !closing_) writer_wakeup_.Wait();
     if (closing_) return;
     if (sync_failed()) {
       resumable_ = false;
-      Latch(sync_error_);
+      LatchError(sync_error_);
       continue;
     }
     if (options_.sync == SyncPolicy::kGroup && queue_.size() == 1) {
@@ -198,27 +200,27 @@ void WalWriter::Run() {
     busy_ = true;
     const absl::Status done = Process(&item);
     if (closing_) return;
-    if (!done.ok()) Latch(done);
+    if (!done.ok()) LatchError(done);
   }
 }
 
 void WalWriter::RunSyncs() {
   while (sync_error_.ok()) {
-    while (!sync_due_ && !closing_) wake_syncs_.Wait();
-    const env::MutexLock lock(&syncing_);
+    while (!sync_due_ && !closing_) sync_wakeup_.Wait();
+    const env::MutexLock lock(&sync_mutex_);
     if (closing_) return;
     sync_due_ = false;
     if (!status_.ok()) continue;
     sync_error_ = SyncWritten();
     if (closing_) return;
-    if (sync_error_.ok() && status_.ok()) ArmMarker();
+    if (sync_error_.ok() && status_.ok()) ArmMarkerTimer();
   }
-  wake_.WakeOne();
+  writer_wakeup_.WakeOne();
 }
 
 void WalWriter::OnQueueDrained() {
   busy_ = false;
-  if (std::exchange(marker_deferred_, false)) ArmMarker();
+  if (std::exchange(marker_deferred_, false)) ArmMarkerTimer();
 }
 
 // Lets more records join the group that is written next.
@@ -230,7 +232,7 @@ void WalWriter::WaitForMoreRecords() {
   // Do not wait if the next item is an action (SubmitAction), because records
   // cannot share its sync. Waiting would also delay elections, because storing
   // a vote is an action.
-  if (queue_.records() == 0) return;
+  if (queue_.records_to_sync() == 0) return;
   if (groups_without_wait_ > 0) {
     --groups_without_wait_;
     return;
@@ -238,15 +240,16 @@ void WalWriter::WaitForMoreRecords() {
   constexpr int kLooks = 4;
   constexpr int kBusyGroups = 64;
   const Nanos began = env_->clock->Monotonic();
-  const Nanos pause = sync_time_ / 8 / kLooks;
+  const Nanos pause = last_sync_duration_ / 8 / kLooks;
   for (int i = 0;
-       i < kLooks && !closing_ && queue_.records() < expected_records_; ++i) {
+       i < kLooks && !closing_ && queue_.records_to_sync() < expected_records_;
+       ++i) {
     env_->fibers->Sleep(pause);
   }
   // A late wake-up means that the node is busy. Then it is faster to write the
   // next groups at once, so that the disk and the CPU work in parallel.
   const Nanos waited = env_->clock->Monotonic() - began;
-  if (waited > sync_time_ / 2) groups_without_wait_ = kBusyGroups;
+  if (waited > last_sync_duration_ / 2) groups_without_wait_ = kBusyGroups;
 }
 
 absl::Status WalWriter::Process(WorkItem* item) {
@@ -260,7 +263,7 @@ absl::Status WalWriter::Process(WorkItem* item) {
     case WorkItem::Kind::kRoll:
       return Roll(*item);
     case WorkItem::Kind::kAction: {
-      const env::MutexLock lock(&syncing_);
+      const env::MutexLock lock(&sync_mutex_);
       WR_RETURN_IF_ERROR(SyncWritten());
       return closing_ ? absl::OkStatus() : item->action();
     }
@@ -269,10 +272,10 @@ absl::Status WalWriter::Process(WorkItem* item) {
 }
 
 absl::Status WalWriter::WriteGroup(const WorkItem& item) {
-  WR_CHECK(item.begin == written_);
+  WR_CHECK(item.begin == written_lsn_);
   WR_CHECK(item.segment == segments_.back().number);
   if (WR_MUTANT(kWalAckBeforeSync)) ReportDurable(item.end);
-  const bool syncs = SyncsBeforeAck(options_) && item.records > 0;
+  const bool syncs = SyncsBeforeAck(options_) && item.records_to_sync > 0;
   if (syncs && options_.prefill > 0) {
     WR_RETURN_IF_ERROR(Prefill(item));
     if (closing_) return absl::OkStatus();
@@ -290,20 +293,20 @@ absl::Status WalWriter::WriteGroup(const WorkItem& item) {
   if (!wrote.ok()) return UnknownOutcome(wrote, "write");
   ++stats_.groups;
   stats_.bytes_written += item.bytes.size();
-  written_ = item.end;
+  written_lsn_ = item.end;
   if (item.has_data) data_end_ = item.end;
-  AdvanceProvenLsn(item);
-  listener_->OnWritten(written_);
+  AdvanceLossDetectableLsn(item);
+  listener_->OnWritten(written_lsn_);
   if (syncs) {
     if (!synced.has_value()) began = now();
     WR_RETURN_IF_ERROR(SyncFile(std::move(synced)));
-    sync_time_ = now() - began;
-    expected_records_ = item.records + queue_.records();
-    ArmMarker();
+    last_sync_duration_ = now() - began;
+    expected_records_ = item.records_to_sync + queue_.records_to_sync();
+    ArmMarkerTimer();
     return absl::OkStatus();
   }
   if (SyncsBeforeAck(options_)) return absl::OkStatus();
-  ReportDurable(written_);
+  ReportDurable(written_lsn_);
   if (options_.sync == SyncPolicy::kInterval && !interval_timer_.value()) {
     interval_timer_ =
         env_->fibers->ArmTimer(options_.delay, this, kIntervalTimer);
@@ -331,15 +334,16 @@ absl::Status WalWriter::Prefill(const WorkItem& group) {
 
 absl::Status WalWriter::SyncWritten() {
   WR_RETURN_IF_ERROR(sync_error_);
-  const bool needed = options_.sync != SyncPolicy::kNone && synced_ < written_;
+  const bool needed =
+      options_.sync != SyncPolicy::kNone && synced_lsn_ < written_lsn_;
   return needed && !closing_ ? SyncFile() : absl::OkStatus();
 }
 
 absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
   // The sync makes durable only what was written before it began.
-  const Lsn target = written_;
-  const Lsn proving = next_proven_;
-  WR_CHECK(synced_ <= target);
+  const Lsn target = written_lsn_;
+  const Lsn proving = next_detectable_lsn_;
+  WR_CHECK(synced_lsn_ <= target);
   absl::Status synced = done.has_value() ? *std::move(done) : file_->DataSync();
   if (!synced.ok() && WR_MUTANT(kWalRetryFailedSync)) {
     synced = file_->DataSync();
@@ -350,21 +354,23 @@ absl::Status WalWriter::SyncFile(std::optional<absl::Status> done) {
     return UnknownOutcome(synced, "sync");
   }
   ++stats_.syncs;
-  synced_ = target;
-  proven_ = proving;
-  ReportDurable(WR_MUTANT(kWalDurableIsAppended) ? queue_.submitted() : target);
+  synced_lsn_ = target;
+  loss_detectable_lsn_ = proving;
+  ReportDurable(WR_MUTANT(kWalDurableIsAppended) ? queue_.submitted_lsn()
+                                                 : target);
   return absl::OkStatus();
 }
 
 // Each group stores how far the WAL was synced (`durable_lsn`). If recovery
 // reads the stamp but misses an earlier record, it knows that the record was
-// lost. next_proven_ is the LSN up to which this works once `group` is synced.
-// It stays at least one sector before the group, because a corrupt sector would
-// destroy both the record and the stamp.
-void WalWriter::AdvanceProvenLsn(const WorkItem& group) {
+// lost. next_detectable_lsn_ is the LSN up to which this works once `group` is
+// synced. It stays at least one sector before the group, because a corrupt
+// sector would destroy both the record and the stamp.
+void WalWriter::AdvanceLossDetectableLsn(const WorkItem& group) {
   const Lsn reach(std::min(group.begin.value(), kMaxSectorBytes));
   const Lsn clear(group.begin.value() - reach.value());
-  next_proven_ = std::max(next_proven_, std::min(group.durable_lsn, clear));
+  next_detectable_lsn_ =
+      std::max(next_detectable_lsn_, std::min(group.durable_lsn, clear));
 }
 
 // Handles a full disk: removes the group durably before its records are
@@ -372,7 +378,7 @@ void WalWriter::AdvanceProvenLsn(const WorkItem& group) {
 absl::Status WalWriter::RollBackGroup(const WorkItem& item,
                                       const absl::Status& cause) {
   WR_MARK(kWalNoSpace);
-  const env::MutexLock lock(&syncing_);
+  const env::MutexLock lock(&sync_mutex_);
   if (closing_) return absl::OkStatus();
   WR_RETURN_IF_ERROR(sync_error_);
   prefilled_end_ = 0;
@@ -381,21 +387,21 @@ absl::Status WalWriter::RollBackGroup(const WorkItem& item,
   if (!undone.ok()) return UnknownOutcome(undone, "undo of a failed write");
   if (closing_) return absl::OkStatus();
   ++stats_.syncs;
-  synced_ = written_;
-  ReportDurable(written_);
+  synced_lsn_ = written_lsn_;
+  ReportDurable(written_lsn_);
   resumable_ = true;
   return absl::ResourceExhaustedError(
       absl::StrCat("WAL write: ", cause.message()));
 }
 
 absl::Status WalWriter::Roll(const WorkItem& item) {
-  const env::MutexLock lock(&syncing_);
+  const env::MutexLock lock(&sync_mutex_);
   WR_RETURN_IF_ERROR(SyncWritten());
   if (closing_) return absl::OkStatus();
   const SegmentHeader header{.wal = id_,
                              .number = item.segment,
-                             .start = item.begin,
-                             .durable = std::min(synced_, item.begin)};
+                             .start_lsn = item.begin,
+                             .durable_lsn = std::min(synced_lsn_, item.begin)};
   auto created = CreateSegment(env_->files, directory_, header);
   if (closing_) return absl::OkStatus();
   if (absl::IsResourceExhausted(created.status())) {
@@ -410,7 +416,8 @@ absl::Status WalWriter::Roll(const WorkItem& item) {
   }
   if (!created.ok()) return UnknownOutcome(created.status(), "new segment");
   removal_unsynced_ = false;  // creating syncs the directory
-  next_proven_ = proven_ = std::max(proven_, header.durable);
+  next_detectable_lsn_ = loss_detectable_lsn_ =
+      std::max(loss_detectable_lsn_, header.durable_lsn);
   ++stats_.segments_created;
   ++stats_.syncs;
   stats_.bytes_written += kSegmentHeaderBytes;
@@ -421,7 +428,7 @@ absl::Status WalWriter::Roll(const WorkItem& item) {
   if (options_.sync == SyncPolicy::kNone) return absl::OkStatus();
   const absl::Status sealed = SealSegment(
       old.get(), SegmentIdentity(id_, previous.number),
-      kSegmentHeaderBytes + (item.begin - previous.start), item.segment);
+      kSegmentHeaderBytes + (item.begin - previous.start_lsn), item.segment);
   ++stats_.syncs;
   // The seal only helps recovery to detect a missing segment. Continue without
   // it if the disk is full.
@@ -434,7 +441,7 @@ absl::Status WalWriter::Roll(const WorkItem& item) {
 // hole. So each removal is made durable before the next one. After an error the
 // remaining segments are kept until the next call.
 void WalWriter::RemoveBefore(Lsn lsn) {
-  while (segments_.size() > 1 && segments_[1].start <= lsn) {
+  while (segments_.size() > 1 && segments_[1].start_lsn <= lsn) {
     if (removal_unsynced_ && !env_->files->SyncDirectory(directory_).ok()) {
       return;
     }
@@ -448,18 +455,19 @@ void WalWriter::RemoveBefore(Lsn lsn) {
 }
 
 void WalWriter::ReportDurable(Lsn end) {
-  if (closing_ || end <= durable_) return;
-  durable_ = end;
+  if (closing_ || end <= durable_lsn_) return;
+  durable_lsn_ = end;
   listener_->OnDurable(end);
 }
 
-void WalWriter::Latch(const absl::Status& status) {
+void WalWriter::LatchError(const absl::Status& status) {
   WR_CHECK(!status.ok());
   status_ = status;
   const RecoveredSegment& segment = segments_.back();
   queue_.Restart(id_, segment.number,
-                 kSegmentHeaderBytes + (written_ - segment.start), written_);
-  if (env_->trace->on(env::Component::kLog)) {
+                 kSegmentHeaderBytes + (written_lsn_ - segment.start_lsn),
+                 written_lsn_);
+  if (env_->trace->enabled(env::Component::kLog)) {
     env_->trace->Log(env::Component::kLog, "wal.latch", status.message());
   }
   listener_->OnWalError(status);
@@ -470,8 +478,8 @@ void WalWriter::Close() {
   listener_ = nullptr;
   env_->fibers->CancelTimer(interval_timer_);
   env_->fibers->CancelTimer(marker_timer_);
-  wake_.WakeAll();
-  wake_syncs_.WakeAll();
+  writer_wakeup_.WakeAll();
+  sync_wakeup_.WakeAll();
 }
 
 void WalWriter::OnTimer(std::uint64_t cookie) {
@@ -480,43 +488,44 @@ void WalWriter::OnTimer(std::uint64_t cookie) {
   (cookie == kIntervalTimer ? interval_timer_ : marker_timer_) = env::TimerId{};
   if (closing_ || !status_.ok()) return;
   if (cookie == kIntervalTimer) {
-    sync_due_ = synced_ < written_;
-    wake_syncs_.WakeOne();
+    sync_due_ = synced_lsn_ < written_lsn_;
+    sync_wakeup_.WakeOne();
     return;
   }
   WR_CHECK(cookie == kMarkerTimer);
   // A later record acts as the marker.
-  if (recorded_durable_lsn_ >= synced_data_) return;
+  if (recorded_durable_lsn_ >= synced_data_end_) return;
   if (busy_) {
     // A marker would wait behind the backlog and be out of date by the time it
     // is written. One marker after the backlog covers all of it.
     marker_deferred_ = true;
-  } else if (queue_.submitted() == armed_at_) {
+  } else if (queue_.submitted_lsn() == marker_armed_lsn_) {
     PushMarker();
   } else {
-    ArmMarker();
+    ArmMarkerTimer();
   }
 }
 
 // Starts the timer for a marker record (log_format.h), if no record shows yet
 // that the synced data is durable. If records arrive before the timer fires,
 // OnTimer calls this again.
-void WalWriter::ArmMarker() {
-  synced_data_ = std::min(synced_, data_end_);
-  if (recorded_durable_lsn_ >= synced_data_) return;
+void WalWriter::ArmMarkerTimer() {
+  synced_data_end_ = std::min(synced_lsn_, data_end_);
+  if (recorded_durable_lsn_ >= synced_data_end_) return;
   if (options_.marker_delay <= 0 || marker_timer_.value() != 0) return;
-  armed_at_ = queue_.submitted();
+  marker_armed_lsn_ = queue_.submitted_lsn();
   marker_timer_ =
       env_->fibers->ArmTimer(options_.marker_delay, this, kMarkerTimer);
 }
 
 void WalWriter::PushMarker() {
   WR_MARK(kWalMarker);
-  recorded_durable_lsn_ = synced_;
-  queue_.PushRecord(
-      {.type = RecordType::kMarker, .durable = true, .durable_lsn = synced_},
-      Slice(), Slice());
-  wake_.WakeOne();
+  recorded_durable_lsn_ = synced_lsn_;
+  queue_.PushRecord({.type = RecordType::kMarker,
+                     .needs_sync = true,
+                     .durable_lsn = synced_lsn_},
+                    Slice(), Slice());
+  writer_wakeup_.WakeOne();
 }
 
 }  // namespace wringer::wal

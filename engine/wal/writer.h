@@ -24,8 +24,8 @@ class WalWriter : public env::TimerTarget {
   WalWriter(const WalOptions& options, std::string directory, env::Env* env,
             WalListener* listener);
 
-  absl::StatusOr<Recovered> Open(RecordSink* sink,
-                                 std::optional<WalId> expected);
+  absl::StatusOr<RecoveredWal> Open(RecordSink* sink,
+                                    std::optional<WalId> expected);
   // The writer fiber's body: returns after Close().
   void Run();
   // The body of a second fiber for kInterval, so that writes go on during a
@@ -37,7 +37,7 @@ class WalWriter : public env::TimerTarget {
   // Ends both fibers at their next step. The listener is not called any more.
   void Close();
 
-  RecordLocation Submit(Promise promise, Slice head, Slice body);
+  RecordLocation Submit(RecordDurability promise, Slice head, Slice body);
   void SubmitAction(absl::AnyInvocable<absl::Status()> action);
   void SubmitDropBefore(Lsn lsn);
   void Resume();
@@ -46,20 +46,20 @@ class WalWriter : public env::TimerTarget {
   const absl::Status& status() const { return status_; }
   const std::string& directory() const { return directory_; }
   WalId id() const { return id_; }
-  Lsn submitted() const { return queue_.submitted(); }
-  Lsn written() const { return written_; }
-  Lsn durable() const { return durable_; }
-  Lsn synced() const { return synced_; }
-  Lsn proven() const { return proven_; }
+  Lsn submitted_lsn() const { return queue_.submitted_lsn(); }
+  Lsn written_lsn() const { return written_lsn_; }
+  Lsn durable_lsn() const { return durable_lsn_; }
+  Lsn synced_lsn() const { return synced_lsn_; }
+  Lsn loss_detectable_lsn() const { return loss_detectable_lsn_; }
   const WalStats& stats() const { return stats_; }
 
   void OnTimer(std::uint64_t cookie) override;
 
  private:
   // Steps of Open.
-  absl::Status StartSegment(const Recovered& found);
-  absl::Status SealLastSegment(const Recovered& found, SegmentNumber next);
-  void RemoveEmptySegments(const Recovered& found);
+  absl::Status StartSegment(const RecoveredWal& found);
+  absl::Status SealLastSegment(const RecoveredWal& found, SegmentNumber next);
+  void RemoveEmptySegments(const RecoveredWal& found);
 
   // Steps of Run. After an error the WAL accepts nothing more.
   void OnQueueDrained();
@@ -70,26 +70,26 @@ class WalWriter : public env::TimerTarget {
   absl::Status Roll(const WorkItem& item);
   // `done` is the result of the sync if the last write already included one.
   absl::Status SyncFile(std::optional<absl::Status> done = std::nullopt);
-  // Syncs what was written, unless the policy is kNone. REQUIRES: syncing_ is
-  // locked.
+  // Syncs what was written, unless the policy is kNone. REQUIRES: sync_mutex_
+  // is locked.
   absl::Status SyncWritten();
   absl::Status RollBackGroup(const WorkItem& item, const absl::Status& cause);
   void RemoveBefore(Lsn lsn);
 
-  void AdvanceProvenLsn(const WorkItem& group);
+  void AdvanceLossDetectableLsn(const WorkItem& group);
   void ReportDurable(Lsn end);
-  void Latch(const absl::Status& status);
-  void ArmMarker();
+  void LatchError(const absl::Status& status);
+  void ArmMarkerTimer();
   void PushMarker();
 
   const WalOptions options_;
   const std::string directory_;
   env::Env* const env_;
   WalListener* listener_;  // null once closed
-  env::WaitQueue wake_;
-  env::WaitQueue wake_syncs_;
+  env::WaitQueue writer_wakeup_;
+  env::WaitQueue sync_wakeup_;
   // Keeps RunSyncs out while Run syncs, truncates or replaces file_.
-  env::Mutex syncing_;
+  env::Mutex sync_mutex_;
   GroupQueue queue_;
 
   WalId id_;
@@ -99,11 +99,12 @@ class WalWriter : public env::TimerTarget {
   std::deque<RecoveredSegment> segments_;
   bool removal_unsynced_ = false;  // last segment removal is not synced
 
-  // Invariant: submitted >= written >= synced. `durable_` is what was reported:
-  // synced_ under kEvery and kGroup, written_ under the other policies.
-  Lsn written_;
-  Lsn synced_;
-  Lsn durable_;
+  // Invariant: submitted >= written >= synced. `durable_lsn_` is what was
+  // reported: synced_lsn_ under kEvery and kGroup, written_lsn_ under the other
+  // policies.
+  Lsn written_lsn_;
+  Lsn synced_lsn_;
+  Lsn durable_lsn_;
 
   absl::Status status_;
   bool resumable_ = false;
@@ -120,21 +121,22 @@ class WalWriter : public env::TimerTarget {
   env::TimerId marker_timer_;
   Lsn recorded_durable_lsn_;  // highest durable LSN stored in any record
   Lsn data_end_;              // end of the last group that held data
-  Lsn synced_data_;           // the next marker must store at least this LSN
-  Lsn armed_at_;              // submitted() when the timer was armed
+  Lsn synced_data_end_;       // the next marker must store at least this LSN
+  Lsn marker_armed_lsn_;      // submitted_lsn() when the timer was armed
   bool busy_ = false;         // the writer is working through the queue
   bool marker_deferred_ = false;  // the timer fired while the writer was busy
 
   // For WalOptions::gather: how long the last sync took, and how many records
   // it made durable or left waiting.
-  Nanos sync_time_ = 0;
+  Nanos last_sync_duration_ = 0;
   std::uint32_t expected_records_ = 0;
   int groups_without_wait_ = 0;  // how many more groups skip WaitForMoreRecords
 
-  // Recovery can detect the loss of records up to proven_ (see Wal::proven).
-  // The next sync raises proven_ to next_proven_.
-  Lsn next_proven_;
-  Lsn proven_;
+  // Recovery can detect the loss of records up to loss_detectable_lsn_ (see
+  // Wal::loss_detectable_lsn). The next sync raises loss_detectable_lsn_ to
+  // next_detectable_lsn_.
+  Lsn next_detectable_lsn_;
+  Lsn loss_detectable_lsn_;
 
   WalStats stats_;
 };

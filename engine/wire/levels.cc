@@ -41,7 +41,7 @@ std::string LevelName(const ReadLevel& level) {
     case ReadLevelKind::kSession:
       return "session";
     case ReadLevelKind::kBounded:
-      return absl::StrCat("bounded(", DurationName(level.bound), ")");
+      return absl::StrCat("bounded(", DurationName(level.max_staleness), ")");
     case ReadLevelKind::kLeader:
       return "leader";
     case ReadLevelKind::kLease:

@@ -29,7 +29,7 @@ enum class WriteLevelKind : std::uint8_t {
 enum class ReadLevelKind : std::uint8_t {
   kLocal = 0,    // no check: may be stale
   kSession = 1,  // not older than the session's token
-  kBounded = 2,  // at most `bound` old
+  kBounded = 2,  // at most `max_staleness` old
   kLeader = 3,   // a node that believes it is the leader answers
   kLease = 4,    // a leader with a valid lease answers
   kQuorum = 5,   // the newest of the responses of R replicas
@@ -51,7 +51,7 @@ struct WriteLevel {
 
 struct ReadLevel {
   ReadLevelKind kind = ReadLevelKind::kLocal;
-  Nanos bound = 0;  // kBounded only
+  Nanos max_staleness = 0;  // kBounded only
   bool operator==(const ReadLevel&) const = default;
 };
 

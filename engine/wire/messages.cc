@@ -18,7 +18,7 @@ constexpr std::uint8_t kFrameVersion = 2;
 constexpr std::size_t kHeaderBytes = 4 + 1 + 1 + 8 + 4 + 4;
 constexpr std::size_t kTrailerBytes = 4;
 // Set in the field for the incarnation if it holds a timeout (README.md).
-constexpr std::uint32_t kIsTimeout = 1u << 31;
+constexpr std::uint32_t kIsTimeoutFlag = 1u << 31;
 
 absl::Status Malformed(Slice what) {
   return absl::InvalidArgumentError(absl::StrCat("malformed ", what));
@@ -41,7 +41,7 @@ WriteLevel DecodeWriteLevel(Reader& in) {
 void Encode(const ReadLevel& level, Writer& out) {
   out.U8(std::uint8_t(level.kind));
   if (level.kind == ReadLevelKind::kBounded) {
-    out.Varint(static_cast<std::uint64_t>(level.bound));
+    out.Varint(static_cast<std::uint64_t>(level.max_staleness));
   }
 }
 
@@ -51,7 +51,7 @@ ReadLevel DecodeReadLevel(Reader& in) {
   if (level.kind == ReadLevelKind::kBounded) {
     const std::uint64_t bound = in.Varint();
     if (bound > std::uint64_t(std::numeric_limits<Nanos>::max())) in.Fail();
-    level.bound = static_cast<Nanos>(bound);
+    level.max_staleness = static_cast<Nanos>(bound);
   }
   return level;
 }
@@ -63,7 +63,7 @@ void Encode(const SessionToken& token, Writer& out) {
 
 SessionToken DecodeToken(Reader& in) {
   SessionToken token;
-  token.index = in.As<LogIndex>();
+  token.index = in.ReadId<LogIndex>();
   token.version = in.Varint();
   return token;
 }
@@ -82,7 +82,7 @@ void DecodeAttempt(Reader& in, std::uint32_t* attempt, std::uint32_t* boot) {
 std::uint64_t IncarnationOrTimeout(const FrameHeader& header) {
   if (header.timeout <= 0) return header.incarnation.value();
   const auto micros = std::uint64_t((header.timeout - 1) / kMicrosecond + 1);
-  return kIsTimeout | std::min<std::uint64_t>(micros, kIsTimeout - 1);
+  return kIsTimeoutFlag | std::min<std::uint64_t>(micros, kIsTimeoutFlag - 1);
 }
 
 }  // namespace
@@ -126,9 +126,9 @@ absl::Status DecodeFrame(Slice bytes, FrameHeader* header, Slice* body) {
   header->cluster = in.U64();
   const std::uint32_t field = in.U32();
   const bool timed =
-      header->kind == FrameKind::kClientRequest && field > kIsTimeout;
+      header->kind == FrameKind::kClientRequest && field > kIsTimeoutFlag;
   header->incarnation = Incarnation{timed ? 0 : field};
-  header->timeout = timed ? Nanos{field - kIsTimeout} * kMicrosecond : 0;
+  header->timeout = timed ? Nanos{field - kIsTimeoutFlag} * kMicrosecond : 0;
   header->group = GroupId{in.U32()};
   *body = covered.substr(kHeaderBytes);
   return absl::OkStatus();
@@ -141,7 +141,7 @@ void EncodeCommand(const Command& command, std::string* out) {
   writer.Id(command.seq);
   writer.Id(command.op);
   writer.Id(command.expected_tag);
-  writer.Id(command.acknowledged);
+  writer.Id(command.acknowledged_seq);
   writer.Id(command.epoch);
   writer.Bytes(command.key);
   writer.Bytes(command.value);
@@ -161,12 +161,12 @@ std::string WithTime(Slice command, bool has_time, std::int64_t time) {
 absl::Status DecodeCommand(Slice bytes, CommandView* command) {
   Reader in(bytes);
   command->kind = in.Enum(OpKind::kUsers);
-  command->client = in.As<ClientId>();
-  command->seq = in.As<RequestSeq>();
-  command->op = in.As<OpId>();
-  command->expected_tag = in.As<OpId>();
-  command->acknowledged = in.As<RequestSeq>();
-  command->epoch = in.As<ShardEpoch>();
+  command->client = in.ReadId<ClientId>();
+  command->seq = in.ReadId<RequestSeq>();
+  command->op = in.ReadId<OpId>();
+  command->expected_tag = in.ReadId<OpId>();
+  command->acknowledged = in.ReadId<RequestSeq>();
+  command->epoch = in.ReadId<ShardEpoch>();
   command->key = in.Bytes();
   command->value = in.Bytes();
   command->time.reset();
@@ -185,7 +185,7 @@ absl::Status DecodeCommand(Slice bytes, Command* command) {
   command->key.assign(view.key.data(), view.key.size());
   command->value.assign(view.value.data(), view.value.size());
   command->expected_tag = view.expected_tag;
-  command->acknowledged = view.acknowledged;
+  command->acknowledged_seq = view.acknowledged;
   command->epoch = view.epoch;
   command->time = view.time;
   return status;
@@ -196,7 +196,7 @@ void EncodeRequest(const ClientRequest& request, std::string* out) {
   Encode(request.write_level, writer);
   Encode(request.read_level, writer);
   Encode(request.token, writer);
-  EncodeAttempt(request.attempt, request.boot, writer);
+  EncodeAttempt(request.attempt, request.boot_id, writer);
   writer.Flush();
   // The command comes last and without a length, because the node proposes
   // these bytes unchanged as the payload of a log entry.
@@ -209,7 +209,7 @@ absl::Status DecodeRequest(Slice body, ClientRequest* request,
   request->write_level = DecodeWriteLevel(in);
   request->read_level = DecodeReadLevel(in);
   request->token = DecodeToken(in);
-  DecodeAttempt(in, &request->attempt, &request->boot);
+  DecodeAttempt(in, &request->attempt, &request->boot_id);
   if (!in.ok()) return Malformed("request");
   *command_bytes = in.Raw(in.remaining());
   return DecodeCommand(*command_bytes, &request->command);
@@ -225,8 +225,8 @@ void EncodeReply(const ClientReply& reply, std::string* out) {
   writer.U8(std::uint8_t(reply.outcome));
   writer.Id(reply.client);
   writer.Id(reply.seq);
-  EncodeAttempt(reply.attempt, reply.boot, writer);
-  writer.Id(reply.hint);
+  EncodeAttempt(reply.attempt, reply.boot_id, writer);
+  writer.Id(reply.leader_hint);
   WritePresence(reply.found, reply.is_record, writer);
   writer.Bool(reply.cas_applied);
   writer.Id(reply.tag);
@@ -235,30 +235,30 @@ void EncodeReply(const ClientReply& reply, std::string* out) {
   Encode(reply.write_level, writer);
   Encode(reply.read_level, writer);
   Encode(reply.token, writer);
-  writer.Id(reply.since);
+  writer.Id(reply.owned_since_epoch);
   writer.Bytes(reply.value);
-  for (const std::string& other : reply.others) writer.Bytes(other);
+  for (const std::string& other : reply.sibling_values) writer.Bytes(other);
 }
 
 absl::Status DecodeReply(Slice body, ClientReply* reply) {
   Reader in(body);
   reply->outcome = in.Enum(Outcome::kOverloaded);
-  reply->client = in.As<ClientId>();
-  reply->seq = in.As<RequestSeq>();
-  DecodeAttempt(in, &reply->attempt, &reply->boot);
-  reply->hint = in.As<NodeId>();
+  reply->client = in.ReadId<ClientId>();
+  reply->seq = in.ReadId<RequestSeq>();
+  DecodeAttempt(in, &reply->attempt, &reply->boot_id);
+  reply->leader_hint = in.ReadId<NodeId>();
   ReadPresence(in, &reply->found, &reply->is_record);
   reply->cas_applied = in.Bool();
-  reply->tag = in.As<OpId>();
-  reply->position.term = in.As<Term>();
-  reply->position.index = in.As<LogIndex>();
+  reply->tag = in.ReadId<OpId>();
+  reply->position.term = in.ReadId<Term>();
+  reply->position.index = in.ReadId<LogIndex>();
   reply->write_level = DecodeWriteLevel(in);
   reply->read_level = DecodeReadLevel(in);
   reply->token = DecodeToken(in);
-  reply->since = in.As<ShardEpoch>();
+  reply->owned_since_epoch = in.ReadId<ShardEpoch>();
   const Slice value = in.Bytes();
-  reply->others.clear();
-  while (in.ok() && !in.done()) reply->others.push_back(in.String());
+  reply->sibling_values.clear();
+  while (in.ok() && !in.done()) reply->sibling_values.push_back(in.String());
   if (!in.done()) return Malformed("reply");
   reply->value = std::string(value);
   return absl::OkStatus();
@@ -284,7 +284,7 @@ const char* OutcomeName(Outcome outcome) {
       return "wrong_shard";
     case Outcome::kLocked:
       return "locked";
-    case Outcome::kOtherBoot:
+    case Outcome::kWrongBootId:
       return "other_boot";
     case Outcome::kOverloaded:
       return "overloaded";

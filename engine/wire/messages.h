@@ -108,7 +108,7 @@ struct Command {
   OpId expected_tag;
   // The client has received the responses to all requests up to this sequence
   // number, so the session table may drop these responses.
-  RequestSeq acknowledged;
+  RequestSeq acknowledged_seq;
   // Version of the shard table with which the client chose the group.
   ShardEpoch epoch;
   // In ms since 1970. The leader fills in its own clock when it proposes a
@@ -164,30 +164,32 @@ struct ClientRequest {
   std::uint32_t attempt = 1;  // counts how often this request was sent
   // For writes to leaderless models: the request is executed only if this is
   // the random number that the receiver drew for its current boot. The client
-  // takes the number from the last kOtherBoot reply. 0: unknown.
-  std::uint32_t boot = 0;
+  // takes the number from the last kWrongBootId reply. 0: unknown.
+  std::uint32_t boot_id = 0;
   bool operator==(const ClientRequest&) const = default;
 };
 
 // What the answering node knows about this attempt of a request. An earlier
 // attempt may have been executed even if this one is refused.
 enum class Outcome : std::uint8_t {
-  kOk = 0,           // executed, even if the condition of a cas failed
-  kNotLeader = 1,    // not executed, and never will be by this node; see `hint`
-  kUnavailable = 2,  // not executed, and never will be; try again later
-  kUnknown = 3,      // may or may not have been executed
-  kUnsupported = 4,  // not executed: not offered, malformed or too large
+  kOk = 0,  // executed, even if the condition of a cas failed
+  // Not executed, and never will be by this node; see `leader_hint`.
+  kNotLeader = 1,
+  kUnavailable = 2,     // not executed, and never will be; try again later
+  kUnknown = 3,         // may or may not have been executed
+  kUnsupported = 4,     // not executed: not offered, malformed or too large
   kSessionUnknown = 5,  // the session has expired or was never registered
   kNoSpace = 6,         // not executed: a disk is full
   kWrongShard = 7,      // not executed: the group does not own the key
   kLocked = 8,          // not executed: a transaction has locked the key
   // Not executed: this write was sent to a different boot of the node; the
-  // current one is ClientReply::boot. The write may be a delayed duplicate of
-  // one that was executed before the restart, and the node cannot detect that.
-  kOtherBoot = 9,
-  // Not executed, and never will be: the node has too much work. `hint` is the
-  // leader, which may be this node. Only a request with a timeout gets this
-  // answer, because older programs do not know it.
+  // current one is ClientReply::boot_id. The write may be a delayed duplicate
+  // of one that was executed before the restart, and the node cannot detect
+  // that.
+  kWrongBootId = 9,
+  // Not executed, and never will be: the node has too much work. `leader_hint`
+  // is the leader, which may be this node. Only a request with a timeout gets
+  // this answer, because older programs do not know it.
   kOverloaded = 10,
 };
 
@@ -196,8 +198,8 @@ struct ClientReply {
   RequestSeq seq;
   std::uint32_t attempt = 1;
   Outcome outcome = Outcome::kOk;
-  std::uint32_t boot = 0;  // for kOtherBoot
-  NodeId hint;             // for kNotLeader: the probable leader; 0 if unknown
+  std::uint32_t boot_id = 0;  // for kWrongBootId
+  NodeId leader_hint;  // for kNotLeader: the probable leader; 0 if unknown
   // The version that the operation read (get, failed cas) or wrote. If `found`
   // is false, `tag` is the tag of a tombstone, or AbsentTag.
   bool found = false;
@@ -207,7 +209,7 @@ struct ClientReply {
   bool is_record = false;  // `value` is an encoded record of fields
   // Values of concurrent writes (siblings), kept for the client to resolve. The
   // client's next write replaces them too.
-  std::vector<std::string> others{};
+  std::vector<std::string> sibling_values{};
   // The level that was delivered.
   WriteLevel write_level;
   ReadLevel read_level;
@@ -217,7 +219,7 @@ struct ClientReply {
   SessionToken token;
   // The group has owned the key since this shard epoch. Positions in the logs
   // of different groups cannot be compared.
-  ShardEpoch since;
+  ShardEpoch owned_since_epoch;
   bool operator==(const ClientReply&) const = default;
 };
 

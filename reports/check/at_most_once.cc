@@ -27,18 +27,18 @@ class AtMostOnceChecker {
     if (result_.coverage > 0) {
       for (const KeyId key : index_.keys()) CheckKey(key);
     }
-    result_.summary = CountOf(result_.coverage, "retried write");
+    result_.summary = PluralizedCount(result_.coverage, "retried write");
     if (!result_.holds()) {
       result_.summary =
           absl::StrCat(result_.violations, " of ",
-                       CountOf(result_.coverage, "retried write"));
+                       PluralizedCount(result_.coverage, "retried write"));
     }
     if (result_.coverage == 0) {
       SetUntested("no write was retried", &result_);
     } else if (!tested_) {
       SetUntested("no key was read after a retried write", &result_);
     }
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -51,7 +51,7 @@ class AtMostOnceChecker {
     for (const OpIndex i : index_.OpsOnKey(key)) {
       const Operation& op = history_.op(i);
       retried |= op.Writes() && op.attempts > 1;
-      if (op.Observes() && op.tag_known) seers.push_back(i);
+      if (op.ObservesVersion() && op.tag_known) seers.push_back(i);
     }
     absl::c_sort(seers, [this](OpIndex a, OpIndex b) {
       return history_.op(a).return_seq < history_.op(b).return_seq;
@@ -66,9 +66,9 @@ class AtMostOnceChecker {
       if (made == kNoOp) continue;
       // No version is certainly newer than a write without a response. So
       // replace such a write by any other version that is not older.
-      if (newest == kNoOp || OlderVersion(history_, newest, made) ||
+      if (newest == kNoOp || IsOlderVersion(history_, newest, made) ||
           (made != newest && !history_.op(newest).WriteAcknowledged() &&
-           !OlderVersion(history_, made, newest))) {
+           !IsOlderVersion(history_, made, newest))) {
         newest = made;
         seen_by = i;
       } else if (made != blamed && CheckReapplied(made, newest, seen_by, i)) {
@@ -89,16 +89,17 @@ class AtMostOnceChecker {
     const Operation& op = history_.op(late);
     const Operation& newer = history_.op(newest);
     if (history_.op(made).attempts < 2) return false;
-    if (!OlderVersion(history_, made, newest)) return false;
+    if (!IsOlderVersion(history_, made, newest)) return false;
     if (history_.op(seen_by).return_seq >= op.call_seq) return false;
     // The epoch comes from the client. A lagging replica may have missed that
     // the shard left its group and came back, and then answers for an older
     // epoch.
     const bool may_lag = op.read_delivered == ReadLevel::kLocal ||
                          op.read_delivered == ReadLevel::kBounded;
-    if (may_lag && op.place.epoch() != newer.place.epoch()) return false;
-    return op.place.present() && newer.place.present() &&
-           op.place.index > newer.place.index;
+    if (may_lag && op.log_position.epoch() != newer.log_position.epoch())
+      return false;
+    return op.log_position.present() && newer.log_position.present() &&
+           op.log_position.index > newer.log_position.index;
   }
 
   void CheckFinalState(KeyId key, OpIndex newest, OpIndex seen_by,
@@ -113,7 +114,7 @@ class AtMostOnceChecker {
       const OpIndex made = index_.WriterOf(key, entry->tag);
       if (made == kNoOp || made == blamed) continue;
       if (history_.op(made).attempts < 2) continue;
-      if (!OlderVersion(history_, made, newest)) continue;
+      if (!IsOlderVersion(history_, made, newest)) continue;
       result_.Add(Explain(made, newest, seen_by, kNoOp));
       return;
     }
@@ -127,8 +128,8 @@ class AtMostOnceChecker {
     finding.ops = {made, newest, seen_by};
     if (late != kNoOp) finding.ops.push_back(late);
     finding.proof_op = late;
-    finding.victim_op = newest;
-    Complete(history_, &finding);
+    finding.missed_write = newest;
+    CompleteFinding(history_, &finding);
     finding.AddSentence(ClientText(write), " sent ",
                         ActionText(history_, write), " ", int{write.attempts},
                         " times; it was ", OutcomeText(history_, write), ".");

@@ -58,10 +58,10 @@ class SearchInputBuilder {
     for (const OpIndex i : ops_) {
       const ForeignOp& op = history_.ops[i];
       input->ops.push_back({.action = action_of(op),
-                            .call = op.call,
-                            .ret = op.ret,
-                            .optional = op.unknown,
-                            .source = i});
+                            .call = op.call_seq,
+                            .ret = op.return_seq,
+                            .outcome_unknown = op.outcome_unknown,
+                            .source_id = i});
     }
   }
 
@@ -70,8 +70,8 @@ class SearchInputBuilder {
   }
 
   SearchInput BuildRegister() {
-    auto model = std::make_unique<RegisterModel>(history_.initial,
-                                                 Name(history_.initial));
+    auto model = std::make_unique<RegisterModel>(history_.initial_value,
+                                                 Name(history_.initial_value));
     SearchInput input;
     AddAll(&input, [&](const ForeignOp& op) {
       model->NameValue(op.value, Name(op.value));
@@ -84,7 +84,7 @@ class SearchInputBuilder {
         case ForeignKind::kCas:
           return model->Cas(op.expected, op.value);
         case ForeignKind::kRefusedCas:
-          return model->ReadOther(op.expected);
+          return model->ReadAnyExcept(op.expected);
         default:
           return model->Write(op.value);
       }
@@ -107,8 +107,8 @@ class SearchInputBuilder {
   }
 
   SearchInput BuildKv() {
-    auto model =
-        std::make_unique<AppendModel>(history_.values.Text(history_.initial));
+    auto model = std::make_unique<AppendModel>(
+        history_.values.Text(history_.initial_value));
     SearchInput input;
     AddAll(&input, [&](const ForeignOp& op) {
       const Slice value = history_.values.Text(op.value);
@@ -132,27 +132,29 @@ class SearchInputBuilder {
   const std::vector<OpIndex>& ops_;
 };
 
-bool MayChange(const ForeignOp& op) {
+bool MayChangeState(const ForeignOp& op) {
   if (op.kind != ForeignKind::kTxn) {
     return op.kind != ForeignKind::kRead && op.kind != ForeignKind::kRefusedCas;
   }
   return absl::c_any_of(op.txn,
-                        [](const MicroOp& micro) { return micro.write; });
+                        [](const MicroOp& micro) { return micro.is_write; });
 }
 
 // True if the answer says something about the state of the object.
 bool ObservesState(const ForeignOp& op) {
-  if (op.unknown) return false;
+  if (op.outcome_unknown) return false;
   if (op.kind != ForeignKind::kTxn) {
     return op.kind != ForeignKind::kWrite && op.kind != ForeignKind::kAppend;
   }
-  return absl::c_any_of(
-      op.txn, [](const MicroOp& micro) { return !micro.write && micro.known; });
+  return absl::c_any_of(op.txn, [](const MicroOp& micro) {
+    return !micro.is_write && micro.value_known;
+  });
 }
 
 // Groups the operations by key; a multi-register is one group. The largest
 // group comes first.
-std::vector<std::vector<OpIndex>> Partition(const ForeignHistory& history) {
+std::vector<std::vector<OpIndex>> PartitionByKey(
+    const ForeignHistory& history) {
   const bool one = history.model == ForeignModel::kMultiRegister;
   const std::size_t keys =
       one ? 1 : std::max<std::size_t>(1, history.keys.size());
@@ -176,17 +178,18 @@ class SearchExplainer {
   Finding Explain() {
     const SearchResult& failure = shrunk_.failure;
     finding_.kind = "non-linearizable";
-    finding_.proof_op = failure.failed_source;
-    for (const SearchOp& op : shrunk_.ops) finding_.ops.push_back(op.source);
+    finding_.proof_op = failure.failed_source_id;
+    for (const SearchOp& op : shrunk_.ops) finding_.ops.push_back(op.source_id);
     for (const std::uint32_t op : shrunk_.initial_writers) {
       finding_.ops.push_back(op);
     }
     switch (failure.refutation) {
       case Refutation::kNeverWritten:
-        finding_.AddSentence(
-            "The initial state was ", StatesText(model_, shrunk_.initial),
-            ", and no operation called before line ", FailedOp().ret_line,
-            " can explain the result of ", Text(failure.failed_source), ".");
+        finding_.AddSentence("The initial state was ",
+                             StatesText(model_, shrunk_.initial_states),
+                             ", and no operation called before line ",
+                             FailedOp().ret_line, " can explain the result of ",
+                             Text(failure.failed_source_id), ".");
         break;
       case Refutation::kOverwritten:
         ExplainOverwritten(failure.proof);
@@ -204,14 +207,14 @@ class SearchExplainer {
 
  private:
   const ForeignOp& FailedOp() const {
-    return history_.ops[shrunk_.failure.failed_source];
+    return history_.ops[shrunk_.failure.failed_source_id];
   }
   std::string Text(std::uint32_t op) const {
     return ForeignOpText(history_, history_.ops[op]);
   }
   ActionId ActionOf(std::uint32_t source) const {
     for (const SearchOp& op : shrunk_.ops) {
-      if (op.source == source) return op.action;
+      if (op.source_id == source) return op.action;
     }
     return 0;
   }
@@ -257,7 +260,7 @@ class SearchExplainer {
     finding_.AddSentence(
         "Before ",
         shrunk_.ops.size() == 1 ? "this operation" : "these operations",
-        ", the state was ", StatesText(model_, shrunk_.initial),
+        ", the state was ", StatesText(model_, shrunk_.initial_states),
         shrunk_.prefix_removed ? " in every order of the earlier operations."
                                : ".");
     if (!shrunk_.failure.states.empty()) {
@@ -266,7 +269,7 @@ class SearchExplainer {
                            StatesText(model_, shrunk_.failure.states), ".");
     }
     finding_.AddSentence(
-        Text(shrunk_.failure.failed_source),
+        Text(shrunk_.failure.failed_source_id),
         " is inconsistent with that in every order of the pending operations.");
   }
 
@@ -281,7 +284,7 @@ std::vector<std::pair<std::uint32_t, ValueId>> ValuesOf(const ForeignOp& op,
                                                         bool written) {
   std::vector<std::pair<std::uint32_t, ValueId>> values;
   for (const MicroOp& micro : op.txn) {
-    if (micro.write == written && (written || micro.known)) {
+    if (micro.is_write == written && (written || micro.value_known)) {
       values.emplace_back(micro.key, micro.value);
     }
   }
@@ -299,13 +302,14 @@ void BlameFailedWrite(const ForeignHistory& history, Finding* finding) {
   for (const auto& seen : ValuesOf(read, /*written=*/false)) {
     const auto makes = [&](const ForeignOp& op) {
       const bool part = op.kind == ForeignKind::kAppend && op.key == seen.first;
-      return op.call < read.ret &&
+      return op.call_seq < read.return_seq &&
              (part || absl::c_linear_search(ValuesOf(op, true), seen));
     };
-    const auto failed = absl::c_find_if(history.failed, makes);
-    if (failed == history.failed.end() ||
+    const auto failed = absl::c_find_if(history.failed_ops, makes);
+    if (failed == history.failed_ops.end() ||
         failed->kind == ForeignKind::kAppend ||
-        seen.second == history.initial || absl::c_any_of(history.ops, makes)) {
+        seen.second == history.initial_value ||
+        absl::c_any_of(history.ops, makes)) {
       continue;
     }
     const std::string value = PrintableText(history.values.Text(seen.second));
@@ -338,9 +342,9 @@ class ForeignChecker {
     result_.id = "linearizable";
   }
 
-  CheckResult Run() { return Run(Partition(history_)); }
+  CheckResult Run() { return Run(PartitionByKey(history_)); }
 
-  // Checks only `parts`, which are groups that Partition returned.
+  // Checks only `parts`, which are groups that PartitionByKey returned.
   CheckResult Run(const std::vector<std::vector<OpIndex>>& parts) {
     std::vector<const std::vector<OpIndex>*> hard = RunZoneTest(parts);
     // The passes get 1/64, 1/8 and all of the remaining budget.
@@ -360,9 +364,9 @@ class ForeignChecker {
     result_.summary =
         absl::StrCat(ForeignModelName(history_.model), ", ", parts.size(),
                      parts.size() == 1 ? " key, " : " keys, ",
-                     CountOf(history_.ops.size(), "operation"));
+                     PluralizedCount(history_.ops.size(), "operation"));
     MarkUntestedUnlessRead(parts);
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -378,7 +382,7 @@ class ForeignChecker {
       bool changed = false;
       bool told = false;
       for (const OpIndex i : part) {
-        changed |= MayChange(history_.ops[i]);
+        changed |= MayChangeState(history_.ops[i]);
         told |= ObservesState(history_.ops[i]);
       }
       if (changed && told) return;
@@ -394,7 +398,7 @@ class ForeignChecker {
       const std::vector<std::vector<OpIndex>>& parts) {
     const auto acquires = [this](OpIndex i) {
       const ForeignOp& op = history_.ops[i];
-      return op.kind == ForeignKind::kAcquire && !op.unknown;
+      return op.kind == ForeignKind::kAcquire && !op.outcome_unknown;
     };
     for (const std::vector<OpIndex>& part : parts) {
       if (absl::c_count_if(part, acquires) > 1) return;
@@ -449,9 +453,9 @@ class ForeignChecker {
     if (found.verdict == SearchVerdict::kUndecided) {
       undecided->push_back(&part);
       const Slice key = history_.keys.Text(history_.ops[part[0]].key);
-      notes_.push_back(key.empty() ? found.stopped
+      notes_.push_back(key.empty() ? found.stop_reason
                                    : absl::StrCat("key ", PrintableText(key),
-                                                  ": ", found.stopped));
+                                                  ": ", found.stop_reason));
     } else if (found.verdict == SearchVerdict::kIllegal) {
       const Counterexample shrunk = ShrinkFailure(
           input.model.get(), input.ops, initial, found, BudgetToExplain(found));
@@ -472,7 +476,7 @@ class ForeignChecker {
     finding.at_ns = failed.ret_ns;
     std::vector<OpIndex>& ops = finding.ops;
     absl::c_sort(ops, [this](OpIndex a, OpIndex b) {
-      return history_.ops[a].call < history_.ops[b].call;
+      return history_.ops[a].call_seq < history_.ops[b].call_seq;
     });
     ops.erase(std::unique(ops.begin(), ops.end()), ops.end());
     finding.lines.push_back(failed.ret_line);
@@ -514,11 +518,11 @@ CheckResult CheckForeign(const ForeignHistory& history,
     return result;
   }
   ForeignHistory from_zero = history;
-  from_zero.initial = from_zero.values.Intern("0");
+  from_zero.initial_value = from_zero.values.Intern("0");
   CheckResult other = ForeignChecker(from_zero, budget).Run();
   // If both checks fail, report the one that fails later in the history.
   const auto failed_at = [&history](const CheckResult& check) {
-    return history.ops[check.findings[0].proof_op].ret;
+    return history.ops[check.findings[0].proof_op].return_seq;
   };
   if (!other.findings.empty() && failed_at(other) <= failed_at(result)) {
     return result;
@@ -543,11 +547,11 @@ std::vector<LinearizedOp> LegalOrder(const ForeignHistory& history,
   SequentialModel& model = *input.model;
   std::vector<LinearizedOp> order;
   for (const auto& [op, state] :
-       OrderBefore(&model, input.ops, finding.proof_op)) {
+       LegalOrderBefore(&model, input.ops, finding.proof_op)) {
     const bool determined = model.ResultingState(op.action) != kNoState ||
                             model.PreconditionOf(op.action) ==
                                 SequentialModel::Precondition::kSingleState;
-    order.push_back({op.source, determined ? model.StateText(state) : ""});
+    order.push_back({op.source_id, determined ? model.StateText(state) : ""});
   }
   return order;
 }
@@ -562,8 +566,8 @@ void MakeInconclusive(CheckResult* result) {
 namespace {
 
 // Adds a note that says which operations were not checked, and why.
-void NoteLeftOut(const ForeignHistory& history, CheckResult* result) {
-  const SkippedOpCounts& left = history.left_out;
+void NoteUncheckedOps(const ForeignHistory& history, CheckResult* result) {
+  const SkippedOpCounts& left = history.skipped_ops;
   std::vector<std::string> parts;
   const auto add = [&parts](std::size_t count, Slice what) {
     if (count > 0) parts.push_back(absl::StrCat(count, " ", what));
@@ -591,8 +595,9 @@ std::vector<ValueId> PossibleInitialValues(const ForeignHistory& history,
     const ForeignOp& op = history.ops[i];
     for (const auto& [key, value] : ValuesOf(op, /*written=*/false)) {
       const auto end = overwritten_at.find(key);
-      const bool early = end == overwritten_at.end() || op.call < end->second;
-      if (early && !op.unknown && value != history.initial &&
+      const bool early =
+          end == overwritten_at.end() || op.call_seq < end->second;
+      if (early && !op.outcome_unknown && value != history.initial_value &&
           values.size() < kMaxValues && !absl::c_linear_search(values, value)) {
         values.push_back(value);
       }
@@ -600,8 +605,9 @@ std::vector<ValueId> PossibleInitialValues(const ForeignHistory& history,
     auto written = ValuesOf(op, /*written=*/true);
     if (op.kind == ForeignKind::kAppend) written.emplace_back(op.key, op.value);
     for (const auto& [key, value] : written) {
-      std::uint64_t& end = overwritten_at.emplace(key, op.ret).first->second;
-      end = std::min(end, op.ret);
+      std::uint64_t& end =
+          overwritten_at.emplace(key, op.return_seq).first->second;
+      end = std::min(end, op.return_seq);
     }
   }
   return values;
@@ -613,7 +619,7 @@ std::vector<ValueId> PossibleInitialValues(const ForeignHistory& history,
 class InitialValueRecheck {
  public:
   InitialValueRecheck(const ForeignHistory& history, const SearchBudget& budget)
-      : history_(history), budget_(budget), parts_(Partition(history)) {
+      : history_(history), budget_(budget), parts_(PartitionByKey(history)) {
     constexpr std::uint64_t kMinSteps = 1'000'000;
     budget_.steps = std::max(budget.steps / parts_.size(),
                              std::min(budget.steps, kMinSteps));
@@ -632,7 +638,7 @@ class InitialValueRecheck {
             });
         if (failed != (known != result->findings.end())) continue;
         std::optional<Finding> finding =
-            failed ? *known : Check(part, history_.initial);
+            failed ? *known : Check(part, history_.initial_value);
         if (finding) finding = TryOtherValues(part, *std::move(finding));
         if (finding) findings.push_back(*std::move(finding));
       }
@@ -642,14 +648,14 @@ class InitialValueRecheck {
     result->findings = std::move(findings);
     result->notes = Notes(/*violated=*/result->violations > 0);
     if (result->violations == 0) result->status = CheckStatus::kInconclusive;
-    Finish(result);
+    SortAndTrimFindings(result);
   }
 
  private:
   std::optional<Finding> Check(const std::vector<OpIndex>& part,
                                ValueId initial) {
     if (!copy_) copy_ = history_;
-    copy_->initial = initial;
+    copy_->initial_value = initial;
     CheckResult result = ForeignChecker(*copy_, budget_).Run({part});
     undecided_ |= result.status == CheckStatus::kInconclusive;
     if (result.findings.empty()) return std::nullopt;
@@ -667,8 +673,8 @@ class InitialValueRecheck {
       // value is 0, with which many tests start.
       if (dirty && history_.values.Text(value) != "0") continue;
       std::optional<Finding> other = Check(part, value);
-      if (other && history_.ops[other->proof_op].ret <=
-                       history_.ops[finding.proof_op].ret) {
+      if (other && history_.ops[other->proof_op].return_seq <=
+                       history_.ops[finding.proof_op].return_seq) {
         continue;
       }
       guesses_[key] = value;
@@ -688,7 +694,7 @@ class InitialValueRecheck {
     const bool same = absl::c_all_of(guesses_, [&](const auto& guess) {
       return guess.second == guesses_.begin()->second;
     });
-    const std::string assumed = Text(history_.initial);
+    const std::string assumed = Text(history_.initial_value);
     const std::string guessed =
         same ? Text(value)
              : absl::StrCat("a different value for each key (", Text(value),
@@ -719,12 +725,13 @@ class InitialValueRecheck {
 CheckResult CheckImportedHistory(const ForeignHistory& history,
                                  const SearchBudget& budget) {
   CheckResult result = CheckForeign(history, budget);
-  if (history.real_time == RealTimeSource::kUnknown) MakeInconclusive(&result);
+  if (history.real_time_source == RealTimeSource::kUnknown)
+    MakeInconclusive(&result);
   if (history.initial_assumed && !result.findings.empty()) {
     InitialValueRecheck(history, budget).Revise(&result);
   }
   absl::c_copy(history.notes, std::back_inserter(result.notes));
-  NoteLeftOut(history, &result);
+  NoteUncheckedOps(history, &result);
   return result;
 }
 

@@ -16,8 +16,8 @@
 namespace wringer::reports {
 namespace {
 
-std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
-                                const CheckOptions& options) {
+std::vector<CheckResult> RunCheck(const HistoryIndex& index, Check check,
+                                  const CheckOptions& options) {
   switch (check) {
     case Check::kLinearizable:
       return {
@@ -49,7 +49,7 @@ std::vector<CheckResult> RunOne(const HistoryIndex& index, Check check,
 
 // True if some key ever had a value. Otherwise every read returns nothing, so
 // the checks cannot find a wrong answer.
-bool HadValues(const History& history) {
+bool AnyKeyHadValue(const History& history) {
   const auto has = [](const FinalReplica& replica) {
     return absl::c_any_of(replica.entries,
                           [](const FinalEntry& entry) { return entry.found; });
@@ -76,15 +76,16 @@ void MergeAmbiguousLosses(const HistoryIndex& index,
   if (absl::c_none_of(*results, has_loss)) return;
   for (CheckResult& result : *results) {
     for (Finding& one : result.findings) {
-      if (one.kind != "stale-read" || one.reason == 0 ||
-          one.proof_op == kNoOp || one.victim_op == kNoOp) {
+      if (one.kind != "stale-read" || one.cause_sentence_index == 0 ||
+          one.proof_op == kNoOp || one.missed_write == kNoOp) {
         continue;
       }
-      const auto stale = FindStaleReplica(index, one.proof_op, one.victim_op);
-      std::string& reason = one.explanation[one.reason];
+      const auto stale =
+          FindStaleReplica(index, one.proof_op, one.missed_write);
+      std::string& reason = one.explanation[one.cause_sentence_index];
       if (!stale || stale->write_survives || stale->evidence != reason)
         continue;
-      one.kind = index.history().op(one.victim_op).WriteAcknowledged()
+      one.kind = index.history().op(one.missed_write).WriteAcknowledged()
                      ? "lost-ack"
                      : "dirty-read";
       reason =
@@ -99,11 +100,11 @@ void MergeAmbiguousLosses(const HistoryIndex& index,
 std::vector<CheckResult> CheckHistory(const History& history,
                                       const CheckOptions& options) {
   const HistoryIndex index(history);
-  const bool had_values = HadValues(history);
+  const bool had_values = AnyKeyHadValue(history);
   std::vector<CheckResult> results;
   for (const Check check : options.checks) {
     const bool guaranteed = absl::c_linear_search(options.guaranteed, check);
-    for (CheckResult& result : RunOne(index, check, options)) {
+    for (CheckResult& result : RunCheck(index, check, options)) {
       result.guaranteed = guaranteed;
       if (!had_values) SetUntested("no key ever had a value", &result);
       results.push_back(std::move(result));

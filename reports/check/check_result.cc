@@ -13,8 +13,9 @@ namespace wringer::reports {
 namespace {
 
 // Indexes of the faults that were active at some time in [start, end].
-std::vector<std::uint32_t> FaultsIn(const History& history, std::int64_t start,
-                                    std::int64_t end) {
+std::vector<std::uint32_t> FaultsActiveIn(const History& history,
+                                          std::int64_t start,
+                                          std::int64_t end) {
   std::vector<std::uint32_t> faults;
   for (std::uint32_t i = 0; i < history.faults().size(); ++i) {
     const FaultWindow& fault = history.faults()[i];
@@ -37,7 +38,7 @@ void CheckResult::AddExample(Finding finding) {
   findings.push_back(std::move(finding));
 }
 
-std::string CasesText(const Finding& finding) {
+std::string CaseCountText(const Finding& finding) {
   return absl::StrCat(finding.counted_all ? "" : "at least ", finding.count);
 }
 
@@ -73,7 +74,7 @@ Slice UntestedOrderReason(bool any_written, bool any_read) {
                      : "nothing was written";
 }
 
-void Finish(CheckResult* result) {
+void SortAndTrimFindings(CheckResult* result) {
   std::vector<Finding>& findings = result->findings;
   SortBy(findings,
          [](const Finding& a) { return std::tie(a.at_ns, a.key, a.ops); });
@@ -82,7 +83,7 @@ void Finish(CheckResult* result) {
   }
 }
 
-void Complete(const History& history, Finding* finding) {
+void CompleteFinding(const History& history, Finding* finding) {
   std::vector<OpIndex>& ops = finding->ops;
   absl::c_sort(ops, [&](OpIndex a, OpIndex b) {
     return std::tie(history.op(a).call_seq, a) <
@@ -99,7 +100,7 @@ void Complete(const History& history, Finding* finding) {
   }
   finding->at_ns =
       finding->proof_op == kNoOp ? end : EndNs(history.op(finding->proof_op));
-  finding->faults = FaultsIn(history, start, end);
+  finding->faults = FaultsActiveIn(history, start, end);
 }
 
 void SetVisibleAtEnd(const History& history, Finding* finding) {
@@ -113,8 +114,8 @@ void SetVisibleAtEnd(const History& history, Finding* finding) {
     finding->at_ns = std::max(finding->at_ns, op.return_ns + 1);
   }
   if (finding->ops.empty()) return;
-  finding->faults =
-      FaultsIn(history, history.op(finding->ops[0]).call_ns, finding->at_ns);
+  finding->faults = FaultsActiveIn(history, history.op(finding->ops[0]).call_ns,
+                                   finding->at_ns);
 }
 
 }  // namespace wringer::reports

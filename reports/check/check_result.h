@@ -28,21 +28,21 @@ struct TxnDiagram {
   static constexpr std::size_t kWholeTxn = ~std::size_t{0};
   struct Row {
     std::string name{};                // "T1"
-    std::string about{};               // "process 3, line 12"
+    std::string description{};         // "process 3, line 12"
     std::vector<std::string> steps{};  // only those that matter
-    std::size_t other_steps = 0;
+    std::size_t omitted_step_count = 0;
   };
-  struct End {
+  struct ArrowEndpoint {
     std::size_t row = 0;
-    std::size_t step =
-        kWholeTxn;  // index in Row::steps, or the whole transaction
-    bool operator==(const End&) const = default;
+    // Index in Row::steps, or the whole transaction.
+    std::size_t step = kWholeTxn;
+    bool operator==(const ArrowEndpoint&) const = default;
   };
   struct Arrow {
-    // kSupport is no part of the cycle: it shows why one write is the older.
-    enum Kind : std::uint8_t { kBefore, kWrong, kSupport };
-    End from{};
-    End to{};
+    // kEvidence is no part of the cycle: it shows why one write is the older.
+    enum Kind : std::uint8_t { kBefore, kWrong, kEvidence };
+    ArrowEndpoint from{};
+    ArrowEndpoint to{};
     std::string label{};  // reads along the arrow: "missed (rw)"
     Kind kind = kBefore;
   };
@@ -66,17 +66,17 @@ struct Finding {
   // The operation that observed the violation; kNoOp if none did.
   OpIndex proof_op = kNoOp;
   // The write that was lost or not seen; kNoOp if none.
-  OpIndex victim_op = kNoOp;
+  OpIndex missed_write = kNoOp;
   // The op_ids of the scans or transactions that prove the violation. Sentence
-  // i of `explanation` describes `calls[i]`.
-  std::vector<Tag> calls{};
+  // i of `explanation` describes `proof_op_ids[i]`.
+  std::vector<Tag> proof_op_ids{};
   // The faults that were active while the operations ran, as indexes into
   // History::faults.
   std::vector<std::uint32_t> faults{};
   // Sentences in plain words; the last one names the violated property.
   std::vector<std::string> explanation{};
   // Index in `explanation` of the sentence that gives the cause; 0 if none.
-  std::size_t reason = 0;
+  std::size_t cause_sentence_index = 0;
 
   // Set by checks that give one example of each kind:
   std::string title{};                   // "a stale read"
@@ -84,11 +84,11 @@ struct Finding {
   bool counted_all = true;               // false: there are at least `count`
   std::vector<std::uint32_t> lines{};    // in a foreign file; sorted
   std::vector<MessageIndex> messages{};  // those that prove it; sorted
-  TxnDiagram picture{};                  // no rows: none
+  TxnDiagram diagram{};                  // no rows: none
   // The exchanges that sentences of `explanation` describe. Each such sentence
   // begins with "At TIME ".
   struct ShownExchange {
-    std::size_t sentence;
+    std::size_t sentence_index;
     std::uint32_t client;
     std::int64_t call_ns;
     std::int64_t return_ns;
@@ -117,16 +117,16 @@ struct CheckResult {
   std::string name{};  // "linearizable", "no acknowledged write lost", ...
   std::string id{};    // stable: "linearizable", "lost-acks", ...
   CheckStatus status = CheckStatus::kHolds;
-  bool guaranteed = true;        // false: only measured; cannot fail a run
-  bool is_limit = false;         // of performance; not a safety property
-  std::uint64_t violations = 0;  // total; may exceed findings.size()
+  bool guaranteed = true;             // false: only measured; cannot fail a run
+  bool is_performance_limit = false;  // of performance; not a safety property
+  std::uint64_t violations = 0;       // total; may exceed findings.size()
   // Only for lost writes: how many of the losses show in the response of
   // another operation. The other lost writes were overwritten, or their loss
   // shows only in the final state or the logs.
-  std::uint64_t noticed = 0;
+  std::uint64_t observed_losses = 0;
   // Only for lost writes: how many writes are known to have survived the
   // faults. The others were overwritten before anybody checked.
-  std::uint64_t verified = 0;
+  std::uint64_t verified_writes = 0;
   // Only for lost writes: all of them, even those without a finding. `proof` is
   // as in Finding::proof_op.
   struct LostWrite {
@@ -165,7 +165,7 @@ struct CheckResult {
 };
 
 // "3", or "at least 3".
-std::string CasesText(const Finding& finding);
+std::string CaseCountText(const Finding& finding);
 // "line 2", "lines 2, 24", or "".
 std::string LinesText(const Finding& finding);
 
@@ -180,11 +180,11 @@ void SetUntested(std::string why, CheckResult* result);
 Slice UntestedOrderReason(bool any_written, bool any_read);
 
 // Sorts findings by when they became visible, and keeps at most kMaxFindings.
-void Finish(CheckResult* result);
+void SortAndTrimFindings(CheckResult* result);
 
 // Sorts `ops` and fills in key_text, at_ns (of `proof_op` if any) and
 // faults.
-void Complete(const History& history, Finding* finding);
+void CompleteFinding(const History& history, Finding* finding);
 
 // Sets at_ns and faults of a finding that no client saw. Such a finding shows
 // only at the end of the run, so any fault since the call of its first

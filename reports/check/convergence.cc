@@ -50,7 +50,7 @@ class ConvergenceChecker {
     if (result_.holds()) CheckDeadline();
     SetSummary();
     if (comparisons_ == 0) SetUntested(UntestedReason(), &result_);
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -92,7 +92,7 @@ class ConvergenceChecker {
       const OpIndex writer = index_.WriterOf(key, e->tag);
       if (writer != kNoOp) finding.ops.push_back(writer);
     }
-    Complete(history_, &finding);
+    CompleteFinding(history_, &finding);
     finding.at_ns = final_.healed_ns;
     finding.AddSentence("At the end, ", HeldVersionText(history_, first, entry),
                         " for ", finding.key_text, ", but ",
@@ -148,7 +148,7 @@ class ConvergenceChecker {
   void SetSummary() {
     if (!result_.holds()) {
       result_.summary = absl::StrCat(
-          result_.violations, " of ", CountOf(result_.coverage, "key"),
+          result_.violations, " of ", PluralizedCount(result_.coverage, "key"),
           result_.violations == 1 ? " differs" : " differ");
       if (result_.findings[0].kind == "late-convergence") {
         result_.summary = final_.converged_ns == kNeverNs

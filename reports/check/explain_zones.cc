@@ -43,14 +43,14 @@ class ConflictExplainer {
         ExplainOutOfOrder(conflict);
         break;
     }
-    Complete(history_, &finding_);
+    CompleteFinding(history_, &finding_);
     return std::move(finding_);
   }
 
  private:
   void SetOps(OpIndex place, OpIndex victim) {
     finding_.proof_op = place;
-    finding_.victim_op = victim;
+    finding_.missed_write = victim;
   }
 
   void IncludeOp(OpIndex op) {
@@ -63,7 +63,7 @@ class ConflictExplainer {
   Tag Version(OpIndex i) const {
     if (i == kNoOp) return kInitialTag;
     const Operation& op = history_.op(i);
-    return op.Observes() ? op.observed_tag : op.op_id;
+    return op.ObservesVersion() ? op.observed_tag : op.op_id;
   }
 
   std::string InvocationText(OpIndex i) const {
@@ -85,11 +85,11 @@ class ConflictExplainer {
 
   void ExplainNeverWritten(const Conflict& conflict) {
     finding_.kind = "phantom";
-    SetOps(conflict.a_late, conflict.a_write);
-    IncludeOp(conflict.a_late);
-    const Operation& op = history_.op(conflict.a_late);
-    const Tag seen = op.Observes() ? op.observed_tag : op.expected_tag;
-    DescribeOp(conflict.a_late);
+    SetOps(conflict.a_called_op, conflict.a_write);
+    IncludeOp(conflict.a_called_op);
+    const Operation& op = history_.op(conflict.a_called_op);
+    const Tag seen = op.ObservesVersion() ? op.observed_tag : op.expected_tag;
+    DescribeOp(conflict.a_called_op);
     if (conflict.a_write == kNoOp) {
       finding_.AddSentence("No operation ever wrote ", VersionText(seen), ".");
     } else {
@@ -109,11 +109,11 @@ class ConflictExplainer {
 
   void ExplainWrongValue(const Conflict& conflict) {
     finding_.kind = "phantom";
-    SetOps(conflict.a_late, conflict.a_write);
+    SetOps(conflict.a_called_op, conflict.a_write);
     IncludeOp(conflict.a_write);
-    IncludeOp(conflict.a_late);
-    const Operation& op = history_.op(conflict.a_late);
-    DescribeOp(conflict.a_late);
+    IncludeOp(conflict.a_called_op);
+    const Operation& op = history_.op(conflict.a_called_op);
+    DescribeOp(conflict.a_called_op);
     finding_.AddSentence("The response carries the tag of ",
                          VersionText(op.observed_tag), ", but ",
                          op.found
@@ -126,10 +126,10 @@ class ConflictExplainer {
 
   void ExplainFutureRead(const Conflict& conflict) {
     finding_.kind = "phantom";
-    SetOps(conflict.a_late, conflict.a_write);
-    IncludeOp(conflict.a_late);
+    SetOps(conflict.a_called_op, conflict.a_write);
+    IncludeOp(conflict.a_called_op);
     IncludeOp(conflict.a_write);
-    DescribeOp(conflict.a_late);
+    DescribeOp(conflict.a_called_op);
     finding_.AddSentence("But ", InvocationText(conflict.a_write),
                          ", after that response.");
     finding_.AddSentence(
@@ -139,10 +139,10 @@ class ConflictExplainer {
 
   void ExplainWrongRefusal(const Conflict& conflict) {
     finding_.kind = "wrong-refusal";
-    SetOps(conflict.a_late, conflict.a_write);
-    IncludeOp(conflict.a_late);
+    SetOps(conflict.a_called_op, conflict.a_write);
+    IncludeOp(conflict.a_called_op);
     IncludeOp(conflict.a_write);
-    DescribeOp(conflict.a_late);
+    DescribeOp(conflict.a_called_op);
     finding_.AddSentence(
         "It was refused, although the key had the expected version.");
     finding_.AddSentence(
@@ -152,15 +152,16 @@ class ConflictExplainer {
 
   void ExplainLostUpdate(const Conflict& conflict) {
     finding_.kind = "lost-update";
-    SetOps(conflict.a_late, conflict.b_late);
+    SetOps(conflict.a_called_op, conflict.b_called_op);
     IncludeOp(conflict.a_write);
-    IncludeOp(conflict.b_late);
-    IncludeOp(conflict.a_late);
-    DescribeOp(conflict.b_late);
-    DescribeOp(conflict.a_late);
-    finding_.AddSentence("Both replaced ",
-                         VersionText(history_.op(conflict.a_late).expected_tag),
-                         ", which was written only once: one update was lost.");
+    IncludeOp(conflict.b_called_op);
+    IncludeOp(conflict.a_called_op);
+    DescribeOp(conflict.b_called_op);
+    DescribeOp(conflict.a_called_op);
+    finding_.AddSentence(
+        "Both replaced ",
+        VersionText(history_.op(conflict.a_called_op).expected_tag),
+        ", which was written only once: one update was lost.");
     finding_.AddSentence(
         "Violated property: a version is replaced by at most one "
         "compare-and-set.");
@@ -168,10 +169,10 @@ class ConflictExplainer {
 
   void ExplainCasCycle(const Conflict& conflict) {
     finding_.kind = "non-linearizable";
-    SetOps(conflict.a_late, kNoOp);
+    SetOps(conflict.a_called_op, kNoOp);
     IncludeOp(conflict.a_write);
-    IncludeOp(conflict.a_late);
-    DescribeOp(conflict.a_late);
+    IncludeOp(conflict.a_called_op);
+    DescribeOp(conflict.a_called_op);
     finding_.AddSentence(
         "The version that it replaced derives from its own result, through a "
         "cycle of compare-and-sets.");
@@ -184,44 +185,48 @@ class ConflictExplainer {
   // Does nothing for compare-and-set chains (zones.h), whose first and last
   // operations belong to different versions.
   void SimplifyConflict(Conflict* c) const {
-    if (c->chained) return;
-    const Tag a = Version(c->a_late);
-    const Tag b = Version(c->b_first);
-    if (Version(c->a_first) != a || Version(c->b_late) != b) return;
+    if (c->within_cas_chain) return;
+    const Tag a = Version(c->a_called_op);
+    const Tag b = Version(c->b_returned_op);
+    if (Version(c->a_returned_op) != a || Version(c->b_called_op) != b) return;
     c->a_write = index_.WriterOf(finding_.key, a);
     c->b_write = index_.WriterOf(finding_.key, b);
-    c->a_late = EarliestAfter(a, c->b_first);
-    c->b_late = EarliestAfter(b, c->a_first);
+    c->a_called_op = EarliestAfter(a, c->b_returned_op);
+    c->b_called_op = EarliestAfter(b, c->a_returned_op);
     // A and B are the two versions of the conflict (the fields a_* and b_*).
     // Swap them if necessary, so that A is the version seen too late.
-    const bool b_is_late =
-        c->a_late != kNoOp && c->b_late != kNoOp && c->a_first != kNoOp &&
-        history_.op(c->b_late).Observes() &&
-        history_.op(c->b_late).return_seq > history_.op(c->a_late).return_seq;
+    const bool b_is_late = c->a_called_op != kNoOp && c->b_called_op != kNoOp &&
+                           c->a_returned_op != kNoOp &&
+                           history_.op(c->b_called_op).ObservesVersion() &&
+                           history_.op(c->b_called_op).return_seq >
+                               history_.op(c->a_called_op).return_seq;
     if (b_is_late) {
       std::swap(c->a_write, c->b_write);
-      std::swap(c->a_first, c->b_first);
-      std::swap(c->a_late, c->b_late);
+      std::swap(c->a_returned_op, c->b_returned_op);
+      std::swap(c->a_called_op, c->b_called_op);
     }
-    if (HappensBefore(c->a_write, c->b_late)) c->a_first = c->a_write;
-    if (HappensBefore(c->b_write, c->a_late)) c->b_first = c->b_write;
-    if (HappensBefore(c->a_first, c->b_write)) c->b_late = c->b_write;
+    if (HappensBefore(c->a_write, c->b_called_op))
+      c->a_returned_op = c->a_write;
+    if (HappensBefore(c->b_write, c->a_called_op))
+      c->b_returned_op = c->b_write;
+    if (HappensBefore(c->a_returned_op, c->b_write))
+      c->b_called_op = c->b_write;
   }
 
   // If several writes were lost, the read should have seen the last of them.
   void PreferLastLostWrite(Conflict* c) const {
     const auto is_lost = [&](OpIndex write) {
       return write != kNoOp &&
-             Classify(index_, c->a_late, write).kind == "lost-ack";
+             Classify(index_, c->a_called_op, write).kind == "lost-ack";
     };
-    if (c->chained || c->a_late == kNoOp ||
-        !history_.op(c->a_late).Observes() || !is_lost(c->b_write))
+    if (c->within_cas_chain || c->a_called_op == kNoOp ||
+        !history_.op(c->a_called_op).ObservesVersion() || !is_lost(c->b_write))
       return;
-    const OpIndex last =
-        LastSuccessor(index_, history_.op(c->b_write), history_.op(c->a_late));
+    const OpIndex last = LastWriteBetween(index_, history_.op(c->b_write),
+                                          history_.op(c->a_called_op));
     if (is_lost(last) &&
-        (c->a_first == kNoOp || HappensBefore(c->a_first, last)))
-      c->b_write = c->b_first = c->b_late = last;
+        (c->a_returned_op == kNoOp || HappensBefore(c->a_returned_op, last)))
+      c->b_write = c->b_returned_op = c->b_called_op = last;
   }
 
   bool HappensBefore(OpIndex x, OpIndex y) const {
@@ -235,7 +240,8 @@ class ConflictExplainer {
     OpIndex best = kNoOp;
     for (const OpIndex i : ops_) {
       const Operation& op = history_.op(i);
-      if ((!op.Writes() && !op.Observes()) || Version(i) != tag) continue;
+      if ((!op.Writes() && !op.ObservesVersion()) || Version(i) != tag)
+        continue;
       if (earlier != kNoOp && !HappensBefore(earlier, i)) continue;
       if (best == kNoOp || op.return_seq < history_.op(best).return_seq) {
         best = i;
@@ -245,25 +251,26 @@ class ConflictExplainer {
   }
 
   void ExplainOutOfOrder(const Conflict& c) {
-    finding_.proof_op = c.a_late;
-    finding_.victim_op = c.b_write;
-    for (const OpIndex op :
-         {c.a_write, c.a_first, c.b_write, c.b_first, c.b_late, c.a_late}) {
+    finding_.proof_op = c.a_called_op;
+    finding_.missed_write = c.b_write;
+    for (const OpIndex op : {c.a_write, c.a_returned_op, c.b_write,
+                             c.b_returned_op, c.b_called_op, c.a_called_op}) {
       IncludeOp(op);
     }
-    if (c.chained) {
+    if (c.within_cas_chain) {
       ExplainCasChain(c);
     } else {
       ExplainBothOrders(c);
     }
     Classification damage{"non-linearizable", ""};
-    if (c.a_late != kNoOp && history_.op(c.a_late).Observes() &&
-        c.b_write != kNoOp && !c.chained) {
-      damage = Classify(index_, c.a_late, c.b_write);
+    if (c.a_called_op != kNoOp &&
+        history_.op(c.a_called_op).ObservesVersion() && c.b_write != kNoOp &&
+        !c.within_cas_chain) {
+      damage = Classify(index_, c.a_called_op, c.b_write);
     }
     finding_.kind = damage.kind;
     if (!damage.evidence.empty()) {
-      finding_.reason = finding_.explanation.size();
+      finding_.cause_sentence_index = finding_.explanation.size();
       finding_.AddSentence(damage.evidence);
     }
     finding_.AddSentence(kLinearizableRule);
@@ -271,18 +278,18 @@ class ConflictExplainer {
 
   // Explains the contradiction: A came before B, and B came before A.
   void ExplainBothOrders(const Conflict& c) {
-    if (c.a_first == kNoOp) {
+    if (c.a_returned_op == kNoOp) {
       finding_.AddSentence("Before the first write, ", Key(), " had no value.");
     } else {
-      DescribeOp(c.a_first);
+      DescribeOp(c.a_returned_op);
     }
-    DescribeOp(c.b_late, "Then ");
-    if (c.b_first != c.b_late) {
-      DescribeOp(c.b_first);
+    DescribeOp(c.b_called_op, "Then ");
+    if (c.b_returned_op != c.b_called_op) {
+      DescribeOp(c.b_returned_op);
     }
-    DescribeOp(c.a_late, "Later, ");
-    const Tag a = Version(c.a_late);
-    const Tag b = Version(c.b_late);
+    DescribeOp(c.a_called_op, "Later, ");
+    const Tag a = Version(c.a_called_op);
+    const Tag b = Version(c.b_called_op);
     finding_.AddSentence(
         "That operation should have seen ", VersionText(b),
         " or a newer version, because ",
@@ -294,10 +301,11 @@ class ConflictExplainer {
   void ExplainCasChain(const Conflict& c) {
     finding_.AddSentence(
         "A chain of compare-and-sets leads from ",
-        VersionText(Version(c.a_late)), " to ", VersionText(Version(c.b_first)),
+        VersionText(Version(c.a_called_op)), " to ",
+        VersionText(Version(c.b_returned_op)),
         ", so the former was replaced before the latter was written.");
-    DescribeOp(c.b_first);
-    DescribeOp(c.a_late, "Later, ");
+    DescribeOp(c.b_returned_op);
+    DescribeOp(c.a_called_op, "Later, ");
   }
 
   const HistoryIndex& index_;

@@ -30,25 +30,27 @@ class ZoneExplainer {
     switch (conflict.kind) {
       case ConflictKind::kNeverWritten:
         finding_.AddSentence(
-            Text(conflict.a_late), " requires ", ObservedValue(conflict.a_late),
+            Text(conflict.a_called_op), " requires ",
+            ObservedValue(conflict.a_called_op),
             ", which was never written; the register started as ",
-            Value(history_.initial), ".");
+            Value(history_.initial_value), ".");
         break;
       case ConflictKind::kFutureRead:
         finding_.AddSentence(
-            Text(conflict.a_late), " completed before ", Text(conflict.a_write),
+            Text(conflict.a_called_op), " completed before ",
+            Text(conflict.a_write),
             " was called, and no other operation wrote this value.");
         break;
       case ConflictKind::kLostUpdate:
-        finding_.AddSentence(Text(conflict.b_late), " and ",
-                             Text(conflict.a_late), " both replaced ",
-                             ObservedValue(conflict.a_late),
+        finding_.AddSentence(Text(conflict.b_called_op), " and ",
+                             Text(conflict.a_called_op), " both replaced ",
+                             ObservedValue(conflict.a_called_op),
                              ", which the register held only once.");
         IncludeOp(conflict.a_write);
         break;
       case ConflictKind::kCasCycle:
         finding_.AddSentence(
-            Text(conflict.a_late), " and ", Text(conflict.a_write),
+            Text(conflict.a_called_op), " and ", Text(conflict.a_write),
             " form a cycle: each requires the value that the other wrote.");
         break;
       // kWrongRefusal needs a compare-and-set that failed. It cannot occur
@@ -60,7 +62,8 @@ class ZoneExplainer {
         break;
     }
     finding_.proof_op =
-        Source(conflict.a_late != kNoOp ? conflict.a_late : conflict.b_first);
+        Source(conflict.a_called_op != kNoOp ? conflict.a_called_op
+                                             : conflict.b_returned_op);
     finding_.AddSentence(kLinearizableRule);
     return std::move(finding_);
   }
@@ -89,20 +92,23 @@ class ZoneExplainer {
   }
   // The value that an operation wrote or read.
   std::string Version(OpIndex place) const {
-    return Value(place == kNoOp ? history_.initial : Op(place).value);
+    return Value(place == kNoOp ? history_.initial_value : Op(place).value);
   }
 
   // Explains the most common conflict: A was written, then B was written, and
   // then a read returned A. False if `c` is another conflict.
   bool ExplainStaleRead(const Conflict& c) {
-    if (c.chained || c.a_late == kNoOp || c.b_write == kNoOp) return false;
-    const ForeignOp& read = Op(c.a_late);
+    if (c.within_cas_chain || c.a_called_op == kNoOp || c.b_write == kNoOp)
+      return false;
+    const ForeignOp& read = Op(c.a_called_op);
     const ForeignOp& newer = Op(c.b_write);
-    const bool first = c.a_write == kNoOp || Op(c.a_write).ret < newer.call;
-    if (ChangesState(read) || !first || newer.ret >= read.call) return false;
+    const bool first =
+        c.a_write == kNoOp || Op(c.a_write).return_seq < newer.call_seq;
+    if (ChangesState(read) || !first || newer.return_seq >= read.call_seq)
+      return false;
     if (c.a_write == kNoOp) {
-      finding_.AddSentence("The register started as ", Value(history_.initial),
-                           ".");
+      finding_.AddSentence("The register started as ",
+                           Value(history_.initial_value), ".");
     } else {
       finding_.AddSentence(Text(c.a_write),
                            " was the only operation that wrote ",
@@ -112,30 +118,32 @@ class ZoneExplainer {
         Text(c.b_write),
         c.a_write == kNoOp ? "" : " was called after that write and",
         " completed before line ", read.call_line, ".");
-    finding_.AddSentence("So ", Text(c.a_late), " should have seen ",
+    finding_.AddSentence("So ", Text(c.a_called_op), " should have seen ",
                          Value(newer.value), " or a newer value.");
     return true;
   }
 
   void ExplainBothOrders(const Conflict& c) {
-    const std::string a = Version(c.a_late != kNoOp ? c.a_late : c.a_write);
-    const std::string b = Version(c.b_first != kNoOp ? c.b_first : c.b_write);
+    const std::string a =
+        Version(c.a_called_op != kNoOp ? c.a_called_op : c.a_write);
+    const std::string b =
+        Version(c.b_returned_op != kNoOp ? c.b_returned_op : c.b_write);
     IncludeOp(c.a_write);
     IncludeOp(c.b_write);
-    if (c.chained) {
+    if (c.within_cas_chain) {
       finding_.AddSentence("A chain of compare-and-sets leads from ", a, " to ",
                            b, ".");
-    } else if (c.a_first == kNoOp) {
+    } else if (c.a_returned_op == kNoOp) {
       finding_.AddSentence("The register started as ", a, ", so ", a,
                            " came before ", b, ".");
-    } else if (c.b_late != kNoOp) {
-      finding_.AddSentence(Text(c.a_first), " completed before ",
-                           Text(c.b_late), " was called, so ", a,
+    } else if (c.b_called_op != kNoOp) {
+      finding_.AddSentence(Text(c.a_returned_op), " completed before ",
+                           Text(c.b_called_op), " was called, so ", a,
                            " came before ", b, ".");
     }
-    if (c.b_first != kNoOp && c.a_late != kNoOp) {
-      finding_.AddSentence(Text(c.b_first), " completed before ",
-                           Text(c.a_late), " was called, so ", b,
+    if (c.b_returned_op != kNoOp && c.a_called_op != kNoOp) {
+      finding_.AddSentence(Text(c.b_returned_op), " completed before ",
+                           Text(c.a_called_op), " was called, so ", b,
                            " came before ", a, ".");
     }
     finding_.AddSentence(
@@ -151,27 +159,28 @@ class ZoneExplainer {
 
 ForeignZoneChecker::Verdict ForeignZoneChecker::Check(
     const std::vector<OpIndex>& ops, Finding* finding) {
-  const Verdict answer =
-      WrittenOnce(ops) ? RunZoneTest(ops, finding) : Verdict::kNotApplicable;
+  const Verdict answer = AllValuesWrittenOnce(ops) ? RunZoneTest(ops, finding)
+                                                   : Verdict::kNotApplicable;
   ClearWriters(ops);
   return answer;
 }
 
-bool ForeignZoneChecker::WrittenOnce(const std::vector<OpIndex>& ops) {
+bool ForeignZoneChecker::AllValuesWrittenOnce(const std::vector<OpIndex>& ops) {
   for (OpIndex i = 0; i < ops.size(); ++i) {
     const ForeignOp& op = history_.ops[ops[i]];
     if (op.kind == ForeignKind::kRefusedCas) return false;
     if (!ChangesState(op)) continue;
-    if (op.value == history_.initial || writer_[op.value] != kNoOp) {
+    if (op.value == history_.initial_value ||
+        writer_by_value_[op.value] != kNoOp) {
       return false;
     }
-    writer_[op.value] = i;
+    writer_by_value_[op.value] = i;
   }
   return true;
 }
 
 void ForeignZoneChecker::ClearWriters(const std::vector<OpIndex>& ops) {
-  for (const OpIndex i : ops) writer_[history_.ops[i].value] = kNoOp;
+  for (const OpIndex i : ops) writer_by_value_[history_.ops[i].value] = kNoOp;
 }
 
 ForeignZoneChecker::Verdict ForeignZoneChecker::RunZoneTest(
@@ -182,8 +191,9 @@ ForeignZoneChecker::Verdict ForeignZoneChecker::RunZoneTest(
   // operation wrote get the tag `unwritten`, except for the initial value.
   const Tag unwritten = ops.size() + 1;
   const auto tag_of = [&](ValueId value) {
-    if (value == history_.initial) return kInitialTag;
-    return writer_[value] == kNoOp ? unwritten : Tag{writer_[value]} + 1;
+    if (value == history_.initial_value) return kInitialTag;
+    return writer_by_value_[value] == kNoOp ? unwritten
+                                            : Tag{writer_by_value_[value]} + 1;
   };
   History tagged;
   tagged.Reserve(ops.size());
@@ -203,14 +213,15 @@ ForeignZoneChecker::Verdict ForeignZoneChecker::RunZoneTest(
       copy.observed_tag = tag_of(op.value);
       copy.found = copy.observed_tag != kInitialTag;
     }
-    const OpIndex added = tagged.Call(copy, {op.call, 0});
-    if (!op.unknown) tagged.Complete(added, Outcome::kOk, {op.ret, 0});
+    const OpIndex added = tagged.Call(copy, {op.call_seq, 0});
+    if (!op.outcome_unknown)
+      tagged.Complete(added, Outcome::kOk, {op.return_seq, 0});
   }
   const HistoryIndex index(tagged);
   const ZoneVerdict verdict =
       ZoneChecker(index).Check(key, index.OpsOnKey(key));
-  if (verdict.conflicts == 0) return Verdict::kLegal;
-  *finding = ZoneExplainer(history_, ops).Explain(verdict.first);
+  if (verdict.conflict_count == 0) return Verdict::kLegal;
+  *finding = ZoneExplainer(history_, ops).Explain(verdict.first_conflict);
   return Verdict::kIllegal;
 }
 

@@ -17,7 +17,7 @@ class ForeignZoneChecker {
  public:
   // `history` must outlive this object and have the model cas-register.
   explicit ForeignZoneChecker(const ForeignHistory& history)
-      : history_(history), writer_(history.values.size(), kNoOp) {}
+      : history_(history), writer_by_value_(history.values.size(), kNoOp) {}
 
   enum class Verdict : std::uint8_t {
     kLegal,
@@ -32,12 +32,13 @@ class ForeignZoneChecker {
   Verdict Check(const std::vector<OpIndex>& ops, Finding* finding);
 
  private:
-  bool WrittenOnce(const std::vector<OpIndex>& ops);
+  bool AllValuesWrittenOnce(const std::vector<OpIndex>& ops);
   void ClearWriters(const std::vector<OpIndex>& ops);
   Verdict RunZoneTest(const std::vector<OpIndex>& ops, Finding* finding) const;
 
   const ForeignHistory& history_;
-  std::vector<OpIndex> writer_;  // by value: the operation that wrote it
+  // By value: the operation that wrote it.
+  std::vector<OpIndex> writer_by_value_;
 };
 
 }  // namespace wringer::reports

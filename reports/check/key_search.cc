@@ -17,7 +17,7 @@ class SearchBuilder {
       : index_(index), history_(index.history()), ops_(ops) {
     for (const OpIndex i : ops) {
       const Operation& op = history_.op(i);
-      if (op.Observes() && !op.tag_known) by_tag_ = false;
+      if (op.ObservesVersion() && !op.tag_known) by_tag_ = false;
     }
   }
 
@@ -25,12 +25,12 @@ class SearchBuilder {
     input_.model = std::make_unique<RegisterModel>(kAbsent, "nothing");
     for (const OpIndex i : ops_) {
       const Operation& op = history_.op(i);
-      if (!op.Writes() && !op.Observes()) continue;
+      if (!op.Writes() && !op.ObservesVersion()) continue;
       input_.ops.push_back({.action = Action(op),
                             .call = op.call_seq,
                             .ret = op.return_seq,
-                            .optional = op.outcome == Outcome::kUnknown,
-                            .source = i});
+                            .outcome_unknown = op.outcome == Outcome::kUnknown,
+                            .source_id = i});
     }
     return std::move(input_);
   }
@@ -40,7 +40,7 @@ class SearchBuilder {
 
   ActionId Action(const Operation& op) {
     RegisterModel& model = *input_.model;
-    if (op.Observes()) {
+    if (op.ObservesVersion()) {
       const std::uint64_t seen = ObservedValueId(op);
       // A cas compares tags, and two versions may have the same bytes.
       const bool refused_what_it_wanted =
@@ -104,16 +104,18 @@ class SearchBuilder {
 Finding Explain(const HistoryIndex& index, KeyId key,
                 const RegisterModel& model, const Counterexample& shrunk) {
   const History& history = index.history();
-  const OpIndex failed = shrunk.failure.failed_source;
+  const OpIndex failed = shrunk.failure.failed_source_id;
   const Operation& op = history.op(failed);
   Finding finding{.kind = "non-linearizable", .key = key};
   finding.proof_op = failed;
-  for (const SearchOp& shown : shrunk.ops) finding.ops.push_back(shown.source);
-  Complete(history, &finding);
-  finding.AddSentence(
-      shrunk.prefix_removed ? "In every order of the earlier operations, "
-                            : "Initially, ",
-      finding.key_text, " held ", StatesText(model, shrunk.initial), ".");
+  for (const SearchOp& shown : shrunk.ops)
+    finding.ops.push_back(shown.source_id);
+  CompleteFinding(history, &finding);
+  finding.AddSentence(shrunk.prefix_removed
+                          ? "In every order of the earlier operations, "
+                          : "Initially, ",
+                      finding.key_text, " held ",
+                      StatesText(model, shrunk.initial_states), ".");
   const std::string answer =
       absl::StrCat("When ", ClientText(op), "'s ", ActionText(history, op),
                    " completed at ", TimestampText(op.return_ns), ", ");

@@ -35,7 +35,7 @@ class LinearizableChecker {
     NoteWrongLogOrder();
     SetSummary();
     if (!tested_) SetUntested(UntestedReason(), &result_);
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -47,7 +47,7 @@ class LinearizableChecker {
     const MissedOwnWrite missed = FindMissedOwnWrite(index_.history(), ops);
     if (missed.read != kNoOp) result_.Add(Explain(missed));
     const LogOrderVerdict place = CheckLogOrder(index_, ops);
-    if (place == LogOrderVerdict::kProof) {
+    if (place == LogOrderVerdict::kLegal) {
       ++by_log_order_;
       result_.coverage += ops.size();
       return;
@@ -59,10 +59,10 @@ class LinearizableChecker {
       return;
     }
     ++by_zones_;
-    result_.coverage += zones.constrained;
-    if (zones.conflicts > 0) {
-      result_.Add(ExplainConflict(index_, key, ops, zones.first));
-    } else if (place == LogOrderVerdict::kRefuted) {
+    result_.coverage += zones.clustered_op_count;
+    if (zones.conflict_count > 0) {
+      result_.Add(ExplainConflict(index_, key, ops, zones.first_conflict));
+    } else if (place == LogOrderVerdict::kIllegal) {
       ++wrong_log_orders_;
       if (first_wrong_log_order_.empty()) {
         first_wrong_log_order_ = KeyText(index_.history(), key);
@@ -77,8 +77,8 @@ class LinearizableChecker {
     Finding finding{.kind = "stale-read", .key = read.key};
     finding.ops = {missed.write, missed.read};
     finding.proof_op = missed.read;
-    finding.victim_op = missed.write;
-    Complete(history, &finding);
+    finding.missed_write = missed.write;
+    CompleteFinding(history, &finding);
     finding.explanation = {
         absl::StrCat(ClientText(write), " sent ", ActionText(history, write),
                      " and then ", ActionText(history, read),
@@ -99,9 +99,9 @@ class LinearizableChecker {
       const Operation& op = index_.history().op(i);
       any_written_ |= op.Writes();
       had_value |= op.Writes() && op.kind != OpKind::kDelete;
-      had_value |= op.Observes() && op.found;
-      read |=
-          op.Observes() || (op.kind == OpKind::kCas && op.WriteAcknowledged());
+      had_value |= op.ObservesVersion() && op.found;
+      read |= op.ObservesVersion() ||
+              (op.kind == OpKind::kCas && op.WriteAcknowledged());
     }
     tested_ = had_value && read;
     any_value_ |= had_value;
@@ -166,7 +166,7 @@ class LinearizableChecker {
     } else if (found.verdict == SearchVerdict::kUndecided) {
       undecided_ = true;
       result_.notes.push_back(absl::StrCat(
-          "key ", KeyText(index_.history(), key), ": ", found.stopped));
+          "key ", KeyText(index_.history(), key), ": ", found.stop_reason));
     }
   }
 

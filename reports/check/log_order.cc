@@ -23,9 +23,10 @@ bool SortByReportedOrder(const History& history, OpSpan ops,
   order->reserve(ops.size());
   for (const OpIndex i : ops) {
     const Operation& op = history.op(i);
-    if (!op.Writes() && !op.Observes()) continue;
-    if (op.place.present()) {
-      order->push_back({op.place.index, op.place.sub, i});
+    if (!op.Writes() && !op.ObservesVersion()) continue;
+    if (op.log_position.present()) {
+      order->push_back(
+          {op.log_position.index, op.log_position.index_in_entry, i});
     } else if (op.outcome == Outcome::kOk) {
       return false;
     }
@@ -49,7 +50,7 @@ bool IsLegalOrder(const HistoryIndex& index,
     const Operation& op = history.op(place.op);
     if (op.return_seq < latest_call) return false;
     latest_call = std::max(latest_call, op.call_seq);
-    if (op.Observes()) {
+    if (op.ObservesVersion()) {
       if (!op.tag_known || op.observed_tag != current) return false;
       if (op.kind == OpKind::kCas && op.expected_tag == current) return false;
       if (!ValueMatches(history, writer, op.found, op.observed_digest)) {
@@ -71,7 +72,7 @@ bool IsLegalOrder(const HistoryIndex& index,
 // groups may use the same log index, so this also compares the client and the
 // call time.
 bool InOneTransaction(const Operation& a, const Operation& b) {
-  return a.place.index == b.place.index && a.client == b.client &&
+  return a.log_position.index == b.log_position.index && a.client == b.client &&
          a.call_ns == b.call_ns;
 }
 
@@ -88,11 +89,11 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
   std::vector<LogOrderEntry> inside;
   for (const OpIndex i : ops) {
     const Operation& op = history.op(i);
-    const ReportedLogPosition& at = op.place;
-    const bool in_multi =
-        at.present() && at.sub > 0 && at.sub != ReportedLogPosition::kAfterAll;
+    const ReportedLogPosition& at = op.log_position;
+    const bool in_multi = at.present() && at.index_in_entry > 0 &&
+                          at.index_in_entry != ReportedLogPosition::kEndOfEntry;
     if (in_multi && op.outcome == Outcome::kOk) {
-      inside.push_back({at.index, at.sub, i});
+      inside.push_back({at.index, at.index_in_entry, i});
     }
   }
   SortBy(inside,
@@ -102,7 +103,7 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
     const Operation& op = history.op(place.op);
     if (op.Writes()) {
       last = place.op;
-    } else if (last != kNoOp && op.Observes() &&
+    } else if (last != kNoOp && op.ObservesVersion() &&
                InOneTransaction(history.op(last), op) &&
                !SawWrite(op, history.op(last))) {
       return {.read = place.op, .write = last};
@@ -114,18 +115,19 @@ MissedOwnWrite FindMissedOwnWrite(const History& history, OpSpan ops) {
 LogOrderVerdict CheckLogOrder(const HistoryIndex& index, OpSpan ops) {
   std::vector<LogOrderEntry> order;
   if (!SortByReportedOrder(index.history(), ops, &order)) {
-    return LogOrderVerdict::kMissing;
+    return LogOrderVerdict::kPositionMissing;
   }
-  if (IsLegalOrder(index, order)) return LogOrderVerdict::kProof;
+  if (IsLegalOrder(index, order)) return LogOrderVerdict::kLegal;
   // A write of unknown outcome may have taken effect at a position that was
   // never reported. The reported order is then incomplete, and not wrong.
   for (const OpIndex i : ops) {
     const Operation& op = index.history().op(i);
-    if (op.outcome == Outcome::kUnknown && op.Writes() && !op.place.present()) {
-      return LogOrderVerdict::kMissing;
+    if (op.outcome == Outcome::kUnknown && op.Writes() &&
+        !op.log_position.present()) {
+      return LogOrderVerdict::kPositionMissing;
     }
   }
-  return LogOrderVerdict::kRefuted;
+  return LogOrderVerdict::kIllegal;
 }
 
 }  // namespace wringer::reports

@@ -14,9 +14,9 @@
 namespace wringer::reports {
 
 enum class LogOrderVerdict : std::uint8_t {
-  kProof,    // the reported order is legal
-  kRefuted,  // the reported order is complete, but not legal
-  kMissing,  // a relevant operation has no reported position
+  kLegal,            // the reported order is legal
+  kIllegal,          // the reported order is complete, but not legal
+  kPositionMissing,  // a relevant operation has no reported position
 };
 
 // `ops` are the operations of one key that must be ordered; see linearizable.h.

@@ -20,8 +20,8 @@ struct AckedWrite {
   std::uint64_t call = 0;
   std::uint64_t ret = 0;
   OpIndex op = kNoOp;
-  std::uint64_t last_observed =
-      0;  // last return of an op that saw or replaced it
+  // Last return of an op that saw or replaced it.
+  std::uint64_t last_observed = 0;
   bool lost = false;
 };
 
@@ -54,7 +54,7 @@ class LostAckChecker {
     if (!result_.holds()) {
       result_.summary =
           absl::StrCat(result_.violations, " of ",
-                       CountOf(acked_count_, "acknowledged write"));
+                       PluralizedCount(acked_count_, "acknowledged write"));
     } else if (acked_count_ == 0) {
       SetUntested(history_.transactions().empty()
                       ? "nothing was acknowledged"
@@ -71,7 +71,7 @@ class LostAckChecker {
       result_.notes.push_back(
           "no authoritative final state: only later operations were checked");
     }
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -87,7 +87,7 @@ class LostAckChecker {
     tested_ |= reference_replica_ != nullptr;
     for (const OpIndex i : index_.OpsOnKey(key)) {
       const Operation& op = history_.op(i);
-      const bool read = op.Observes() && op.tag_known;
+      const bool read = op.ObservesVersion() && op.tag_known;
       const bool cas = op.kind == OpKind::kCas && op.WriteAcknowledged();
       if (read) RecordMissedWrites(i, op.observed_tag);
       if (cas) RecordMissedWrites(i, op.expected_tag);
@@ -107,7 +107,7 @@ class LostAckChecker {
       const bool verified =
           IsInFinalState(op) ||
           (write.last_observed > 0 && write.last_observed >= last_fault_seq_);
-      result_.verified += verified;
+      result_.verified_writes += verified;
       at_risk_ += at_risk;
       at_risk_verified_ += at_risk && verified;
     }
@@ -162,10 +162,11 @@ class LostAckChecker {
     observations_.clear();
     for (const OpIndex i : index_.OpsOnKey(key)) {
       const Operation& op = history_.op(i);
-      const bool meets = (op.Observes() && op.tag_known) ||
+      const bool meets = (op.ObservesVersion() && op.tag_known) ||
                          (op.kind == OpKind::kCas && op.WriteAcknowledged());
       if (meets) {
-        const Tag tag = op.Observes() ? op.observed_tag : op.expected_tag;
+        const Tag tag =
+            op.ObservesVersion() ? op.observed_tag : op.expected_tag;
         observations_.push_back({tag, op.return_seq});
       }
       if (!op.WriteAcknowledged()) continue;
@@ -215,14 +216,15 @@ class LostAckChecker {
   void RecordMissedWrites(OpIndex i, Tag tag) {
     const Operation& op = history_.op(i);
     std::uint64_t ret = 0;
-    if (op.Observes() && IsWeakRead(op)) return;  // it may show an old state
+    if (op.ObservesVersion() && IsWeakRead(op))
+      return;  // it may show an old state
     if (!ReturnOf(op.key, tag, &ret)) return;
     std::size_t at = FirstAfter(tag, ret);
     for (; at < acked_.size() && earliest_return_[at] < op.call_seq; ++at) {
       AckedWrite& write = acked_[at];
       if (write.lost || write.ret >= op.call_seq) continue;
-      if (op.Observes() && !ProvesLoss(i, write)) continue;
-      if (op.Observes() && order_checked_ &&
+      if (op.ObservesVersion() && !ProvesLoss(i, write)) continue;
+      if (op.ObservesVersion() && order_checked_ &&
           FindStaleReplica(index_, i, write.op)) {
         return;  // one verdict for each read, which keeps the check fast
       }
@@ -276,19 +278,21 @@ class LostAckChecker {
   void CheckDuplicateLogIndexes() {
     std::vector<AckedWrite*> placed;
     for (AckedWrite& write : acked_) {
-      const ReportedLogPosition& place = history_.op(write.op).place;
+      const ReportedLogPosition& place = history_.op(write.op).log_position;
       if (place.present() && place.term != 0) placed.push_back(&write);
     }
     const auto place_of = [this](const AckedWrite* w) {
-      const ReportedLogPosition& place = history_.op(w->op).place;
-      return std::tuple(place.index, place.sub, place.term);
+      const ReportedLogPosition& place = history_.op(w->op).log_position;
+      return std::tuple(place.index, place.index_in_entry, place.term);
     };
     SortBy(placed,
            [&](const AckedWrite* w) { return std::tuple(place_of(w), w->op); });
     for (std::size_t i = 1; i < placed.size(); ++i) {
-      const ReportedLogPosition& a = history_.op(placed[i - 1]->op).place;
-      const ReportedLogPosition& b = history_.op(placed[i]->op).place;
-      const bool same = a.index == b.index && a.sub == b.sub;
+      const ReportedLogPosition& a =
+          history_.op(placed[i - 1]->op).log_position;
+      const ReportedLogPosition& b = history_.op(placed[i]->op).log_position;
+      const bool same =
+          a.index == b.index && a.index_in_entry == b.index_in_entry;
       if (same && a.term != b.term) RecordLoss(placed[i - 1], placed[i]->op);
     }
   }
@@ -312,7 +316,7 @@ class LostAckChecker {
 
   void Report() {
     for (const Loss& loss : losses_) {
-      if (loss.noticed) ++result_.noticed;
+      if (loss.noticed) ++result_.observed_losses;
       if (result_.findings.size() >= 4 * CheckResult::kMaxFindings) continue;
       result_.findings.push_back(Explain(loss.write->op, loss.proof));
     }
@@ -322,24 +326,24 @@ class LostAckChecker {
   Finding Explain(OpIndex lost, OpIndex proof) const {
     const Operation& write = history_.op(lost);
     Finding finding{.kind = "lost-ack", .key = write.key};
-    finding.victim_op = lost;
+    finding.missed_write = lost;
     finding.proof_op = proof;
     finding.ops.push_back(lost);
     if (proof != kNoOp) {
       finding.ops.push_back(proof);
       const Operation& op = history_.op(proof);
-      const Tag met = op.Observes() ? op.observed_tag : op.expected_tag;
+      const Tag met = op.ObservesVersion() ? op.observed_tag : op.expected_tag;
       const OpIndex made = index_.WriterOf(write.key, met);
       if (made != kNoOp && !op.WriteAcknowledged()) finding.ops.push_back(made);
     }
-    Complete(history_, &finding);
+    CompleteFinding(history_, &finding);
     if (proof == kNoOp) SetVisibleAtEnd(history_, &finding);
     finding.AddSentence(ResponseText(history_, write));
     finding.AddSentence(ProofText(write, proof));
-    if (proof != kNoOp && history_.op(proof).Observes()) {
+    if (proof != kNoOp && history_.op(proof).ObservesVersion()) {
       if (const auto stale = FindStaleReplica(index_, proof, lost)) {
         finding.kind = "stale-read";
-        finding.reason = finding.explanation.size();
+        finding.cause_sentence_index = finding.explanation.size();
         finding.AddSentence(stale->evidence);
       }
     }
@@ -363,7 +367,7 @@ class LostAckChecker {
     const std::string what = absl::StrCat(
         ClientText(op), "'s ", ActionText(history_, op), ", called at ",
         TimestampText(op.call_ns), " and ", OutcomeText(history_, op));
-    if (op.Observes()) {
+    if (op.ObservesVersion()) {
       const bool older = op.found || write.kind == OpKind::kDelete;
       return absl::StrCat(
           "Later, ", what,
@@ -374,8 +378,9 @@ class LostAckChecker {
     if (cas)
       return absl::StrCat("Later, ", what, ", replaced an older version.");
     return absl::StrCat("But ", what, ", was given the same log index, ",
-                        op.place.entry(), ", in term ", op.place.term,
-                        " instead of ", write.place.term, ".");
+                        op.log_position.entry(), ", in term ",
+                        op.log_position.term, " instead of ",
+                        write.log_position.term, ".");
   }
 
   struct Loss {
@@ -411,8 +416,8 @@ class LostAckChecker {
 }  // namespace
 
 std::string VerifiedText(const CheckResult& check) {
-  return absl::StrCat(check.verified, " of ",
-                      CountOf(check.coverage, "acknowledged write"),
+  return absl::StrCat(check.verified_writes, " of ",
+                      PluralizedCount(check.coverage, "acknowledged write"),
                       " verified");
 }
 

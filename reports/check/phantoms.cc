@@ -26,7 +26,7 @@ class PhantomChecker {
   CheckResult Run() {
     for (OpIndex i = 0; i < history_.size(); ++i) {
       const Operation& op = history_.op(i);
-      if (op.Observes() && op.tag_known) CheckRead(i, op);
+      if (op.ObservesVersion() && op.tag_known) CheckRead(i, op);
     }
     // Skips the keys that only transactions use, because the history does not
     // have the bytes that they wrote.
@@ -42,10 +42,10 @@ class PhantomChecker {
       }
     }
     result_.steps = result_.coverage;
-    result_.summary = CountOf(result_.coverage, "value") + " checked";
+    result_.summary = PluralizedCount(result_.coverage, "value") + " checked";
     if (!result_.holds()) {
       absl::StrAppend(&result_.summary, ", ",
-                      CountOf(result_.violations, "phantom"));
+                      PluralizedCount(result_.violations, "phantom"));
     }
     if (undone_ > 0) {
       absl::StrAppend(&result_.summary, ", ", undone_,
@@ -56,7 +56,7 @@ class PhantomChecker {
                       ? "no value was read"
                       : "no value was read outside of transactions",
                   &result_);
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -66,14 +66,14 @@ class PhantomChecker {
     tested_ |= op.found || op.observed_tag != kInitialTag;
     const OpIndex writer = index_.WriterOf(op.key, op.observed_tag);
     Conflict conflict{.time = op.return_seq, .a_write = writer};
-    conflict.a_late = i;
+    conflict.a_called_op = i;
     if (writer == kNoOp && op.observed_tag != kInitialTag) {
       if (effects_may_be_undone_ && WasRefused(op.key, op.observed_tag)) {
         ++undone_;
         return;
       }
       conflict.kind = ConflictKind::kNeverWritten;
-      conflict.a_write = index_.ById(op.observed_tag);
+      conflict.a_write = index_.FindOpById(op.observed_tag);
     } else if (!ValueMatches(history_, writer, op.found, op.observed_digest)) {
       conflict.kind = ConflictKind::kWrongValue;
     } else if (writer != kNoOp &&
@@ -89,7 +89,7 @@ class PhantomChecker {
   // True if the operation with id `tag` was refused. It may still have been
   // seen: it can succeed, be undone, and be refused when it is executed again.
   bool WasRefused(KeyId key, Tag tag) const {
-    const OpIndex tried = index_.ById(tag);
+    const OpIndex tried = index_.FindOpById(tag);
     if (tried == kNoOp) return false;
     const Operation& op = history_.op(tried);
     return op.key == key && op.WasRefused();
@@ -110,9 +110,10 @@ class PhantomChecker {
       return;
     }
     Finding finding{.kind = "phantom", .key = entry.key};
-    finding.victim_op = made ? writer : index_.ById(entry.tag);
-    if (finding.victim_op != kNoOp) finding.ops.push_back(finding.victim_op);
-    Complete(history_, &finding);
+    finding.missed_write = made ? writer : index_.FindOpById(entry.tag);
+    if (finding.missed_write != kNoOp)
+      finding.ops.push_back(finding.missed_write);
+    CompleteFinding(history_, &finding);
     finding.at_ns = history_.final_state().healed_ns;
     finding.AddSentence("At the end, ", history_.name(replica.node), " holds ",
                         VersionText(entry.tag), " of ", finding.key_text, ".");

@@ -40,8 +40,8 @@ struct Version {
 
 struct KeyVersions {
   std::vector<Version> versions;
-  std::vector<OpIndex>
-      without_position;  // writes whose place in the log is unknown
+  // Writes whose place in the log is unknown.
+  std::vector<OpIndex> without_position;
   // The order in the log contradicts the order of the answers. Other checks
   // report that; this check ignores the key.
   bool order_contradicted = false;
@@ -79,18 +79,18 @@ class ScanChecker {
       ++result_.coverage;
       CheckScan(scan);
     }
-    result_.summary = absl::StrCat(CountOf(result_.coverage, "scan"), " of ",
-                                   CountOf(rows_, "key"));
+    result_.summary = absl::StrCat(PluralizedCount(result_.coverage, "scan"),
+                                   " of ", PluralizedCount(rows_, "key"));
     if (result_.violations > 0) {
       result_.summary = absl::StrCat(result_.violations, " of ",
-                                     CountOf(result_.coverage, "scan"));
+                                     PluralizedCount(result_.coverage, "scan"));
     }
     if (result_.coverage == 0) {
       SetUntested("no scan succeeded", &result_);
     } else if (!tested_) {
       SetUntested("no scanned key was written", &result_);
     }
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -106,17 +106,17 @@ class ScanChecker {
     for (const OpIndex i : index_.OpsOnKey(key)) {
       const Operation& op = history_.op(i);
       if (!op.Writes()) continue;
-      if (op.WriteAcknowledged() && op.place.present()) {
-        facts.versions.push_back({.place = op.place, .op = i});
-        epochs_.insert(op.place.epoch());
+      if (op.WriteAcknowledged() && op.log_position.present()) {
+        facts.versions.push_back({.place = op.log_position, .op = i});
+        epochs_.insert(op.log_position.epoch());
       } else {
         facts.without_position.push_back(i);
       }
     }
     std::sort(facts.versions.begin() + 1, facts.versions.end(),
               [](const Version& a, const Version& b) {
-                return std::tie(a.place.index, a.place.sub) <
-                       std::tie(b.place.index, b.place.sub);
+                return std::tie(a.place.index, a.place.index_in_entry) <
+                       std::tie(b.place.index, b.place.index_in_entry);
               });
     std::uint64_t earliest = kNoUpperBound;
     std::uint64_t first_call = kNoUpperBound;
@@ -159,9 +159,9 @@ class ScanChecker {
     const ScanRequest& request = *scan.request;
     const std::uint64_t rows = scan.rows.size() + scan.other_rows;
     if (rows > request.limit) {
-      return AddMalformed(scan,
-                          absl::StrCat("returned ", CountOf(rows, "row"),
-                                       ", but its limit is ", request.limit));
+      return AddMalformed(
+          scan, absl::StrCat("returned ", PluralizedCount(rows, "row"),
+                             ", but its limit is ", request.limit));
     }
     if (rows == 0 && scan.has_cursor) {
       return AddMalformed(scan, "returned a cursor but no rows");
@@ -174,7 +174,8 @@ class ScanChecker {
         flaw = ", which is outside its range or beyond its cursor";
       } else if (last && (request.descending ? key >= *last : key <= *last)) {
         flaw = key == *last ? " twice" : " out of order";
-      } else if (!Matches(history_, scan, index_.WriterOf(row.key, row.tag))) {
+      } else if (!MatchesScanFilter(history_, scan,
+                                    index_.WriterOf(row.key, row.tag))) {
         flaw = ", which does not match its filter";
       }
       last = key;
@@ -238,7 +239,7 @@ class ScanChecker {
     AddScanFinding(
         scan, {.kind = "wrong-count"},
         absl::StrCat(
-            "counted ", CountOf(*scan.count, "key"), ", but at ",
+            "counted ", PluralizedCount(*scan.count, "key"), ", but at ",
             low ? "least " : "most ", low ? least : most,
             " matched in the states that it read. The count ",
             low ? "omits keys" : "includes duplicate or non-matching keys"),
@@ -255,11 +256,12 @@ class ScanChecker {
   bool MayHaveCounted(bool counted, const Scan& scan, KeyId key,
                       std::uint64_t since, std::uint64_t at, bool fresh) const {
     const auto fits = [&](std::uint64_t epoch) {
-      return AllMatchAt({MatchingEntriesOfKey(
-                            scan, key, epoch, fresh,
-                            [&](OpIndex write) {
-                              return Matches(history_, scan, write) == counted;
-                            })},
+      return AllMatchAt({MatchingEntriesOfKey(scan, key, epoch, fresh,
+                                              [&](OpIndex write) {
+                                                return MatchesScanFilter(
+                                                           history_, scan,
+                                                           write) == counted;
+                                              })},
                         at);
     };
     const auto fits_before = [&](std::uint64_t epoch) {
@@ -297,7 +299,8 @@ class ScanChecker {
       for (const KeyId key : keys_.InRange(keys.begin, keys.end)) {
         const auto row = rows.find(key);
         const auto seen = [&](OpIndex write) {
-          if (row == rows.end()) return !Matches(history_, scan, write);
+          if (row == rows.end())
+            return !MatchesScanFilter(history_, scan, write);
           return write != kNoOp && history_.op(write).op_id == row->second->tag;
         };
         fits.push_back(
@@ -453,9 +456,9 @@ class ScanChecker {
     if (stale) finding.kind = "stale-scan";
     AddOps(scan, bad, &finding);
     if (pair) AddOps(scan, pair->first->key, &finding);
-    Complete(history_, &finding);
+    CompleteFinding(history_, &finding);
     finding.at_ns = scan.return_ns;
-    finding.calls = {scan.op_id};
+    finding.proof_op_ids = {scan.op_id};
     finding.AddSentence(CallerOf(scan), " returned ", scan.rows.size(),
                         scan.rows.size() == 1 ? " key at " : " keys at ",
                         TimestampText(scan.return_ns), "; ",
@@ -507,7 +510,7 @@ class ScanChecker {
   void AddScanFinding(const Scan& scan, Finding finding, Slice what,
                       Slice rule) {
     finding.at_ns = scan.return_ns;
-    finding.calls = {scan.op_id};
+    finding.proof_op_ids = {scan.op_id};
     finding.AddSentence(CallerOf(scan), " ", what, ".");
     finding.AddSentence(rule);
     result_.AddOrCount(std::move(finding));
@@ -523,8 +526,9 @@ class ScanChecker {
   }
 
   void AddPhantom(const Scan& scan, const ScanRow& row) {
-    Finding finding{.kind = "phantom", .key = row.key, .calls = {scan.op_id}};
-    Complete(history_, &finding);
+    Finding finding{
+        .kind = "phantom", .key = row.key, .proof_op_ids = {scan.op_id}};
+    CompleteFinding(history_, &finding);
     finding.at_ns = scan.return_ns;
     finding.explanation = {
         absl::StrCat(CallerOf(scan), " returned ", VersionText(row.tag), " of ",

@@ -84,14 +84,14 @@ class SessionChecker {
     for (std::size_t g = 0; g < kGuarantees; ++g) {
       CheckResult& result = results_[g];
       const std::uint64_t reads = result.coverage;
-      result.summary = CountOf(reads, "read");
+      result.summary = PluralizedCount(reads, "read");
       if (!result.findings.empty()) {
         result.summary = absl::StrCat("in ", result.violations, " of ",
-                                      CountOf(reads, "read"));
+                                      PluralizedCount(reads, "read"));
       }
       if (!tested_[g]) SetUntested(kGuaranteeTexts[g].untested, &result);
       result.steps = reads;
-      Finish(&result);
+      SortAndTrimFindings(&result);
     }
     return {results_.begin(), results_.end()};
   }
@@ -138,7 +138,7 @@ class SessionChecker {
       steps_before_[i] = done[s];
       if (op.WriteAcknowledged()) {
         writes_[{s, op.key}].push_back({done[s].writes++, i, i});
-      } else if (op.Observes() && op.tag_known) {
+      } else if (op.ObservesVersion() && op.tag_known) {
         const OpIndex seen = index_.WriterOf(op.key, op.observed_tag);
         if (seen == kNoOp) continue;
         reads_[{s, op.key}].push_back({done[s].reads++, seen, i});
@@ -160,7 +160,7 @@ class SessionChecker {
 
   void CheckRead(OpIndex i) {
     const Operation& op = history_.op(i);
-    if (!op.Observes() || !op.tag_known) return;
+    if (!op.ObservesVersion() || !op.tag_known) return;
     const OpIndex seen = index_.WriterOf(op.key, op.observed_tag);
     if (seen == kNoOp && op.observed_tag != kInitialTag) return;
     const std::uint32_t s = session_of_[i];
@@ -229,7 +229,7 @@ class SessionChecker {
     if (step == nullptr) return;
     tested_[g] = true;
     while (step != nullptr && step->version != seen) {
-      if (OlderVersion(history_, seen, step->version)) {
+      if (IsOlderVersion(history_, seen, step->version)) {
         return AddViolation(g, read, *step, kNoOp);
       }
       // A write without a response has no known place, so look further back.
@@ -279,10 +279,11 @@ class SessionChecker {
                   OpIndex version) const {
     if (const auto row = rows.find(key); row != rows.end()) {
       const OpIndex seen = index_.WriterOf(key, row->second);
-      return seen != kNoOp && OlderVersion(history_, seen, version);
+      return seen != kNoOp && IsOlderVersion(history_, seen, version);
     }
-    return OnlyOlderVersionsMatch(
-        scan, version, [&](OpIndex i) { return !Matches(history_, scan, i); });
+    return OnlyOlderVersionsMatch(scan, version, [&](OpIndex i) {
+      return !MatchesScanFilter(history_, scan, i);
+    });
   }
 
   // Like ShowsOlder, for a scan that only counts keys. The key's group reports
@@ -291,7 +292,7 @@ class SessionChecker {
   bool CountedOlder(const Scan& scan, std::uint64_t since, std::uint64_t at,
                     OpIndex version) const {
     return OnlyOlderVersionsMatch(scan, version, [&](OpIndex i) {
-      const ReportedLogPosition& place = history_.op(i).place;
+      const ReportedLogPosition& place = history_.op(i).log_position;
       return place.epoch() != since || place.entry() <= at;
     });
   }
@@ -306,7 +307,7 @@ class SessionChecker {
     return absl::c_none_of(index_.OpsOnKey(key), [&](OpIndex i) {
       const Operation& op = history_.op(i);
       return op.Writes() && op.call_seq <= scan.return_seq && fits(i) &&
-             !OlderVersion(history_, i, version);
+             !IsOlderVersion(history_, i, version);
     });
   }
 
@@ -323,7 +324,7 @@ class SessionChecker {
     if (after == theirs.begin()) return;
     tested_[g] = true;
     const Step& step = *std::prev(after);
-    if (OlderVersion(history_, seen, step.version)) {
+    if (IsOlderVersion(history_, seen, step.version)) {
       AddViolation(g, read, step, t);
     }
   }
@@ -370,10 +371,10 @@ class SessionChecker {
 
   // Completes the finding, and begins its explanation with the earlier step.
   void ExplainEarlierStep(const Step& step, Finding* finding) const {
-    finding->victim_op = step.version;
+    finding->missed_write = step.version;
     finding->ops.push_back(step.version);
     if (step.scan == nullptr) finding->ops.push_back(step.op);
-    Complete(history_, finding);
+    CompleteFinding(history_, finding);
     if (step.scan == nullptr) {
       return finding->AddSentence(ResponseText(history_, history_.op(step.op)));
     }
@@ -392,8 +393,8 @@ class SessionChecker {
   const History& history_;
   const NewerVersions newer_;
   const ScanKeys keys_;
-  absl::flat_hash_map<std::uint32_t, std::uint32_t>
-      session_by_client_;  // by client
+  // By client.
+  absl::flat_hash_map<std::uint32_t, std::uint32_t> session_by_client_;
   std::array<CheckResult, kGuarantees> results_;
   // True if some read could have violated the guarantee.
   std::array<bool, kGuarantees> tested_{};
@@ -402,8 +403,8 @@ class SessionChecker {
   std::vector<std::uint32_t> session_of_;  // by operation
   std::vector<bool> sequential_;           // by session
   std::vector<std::pair<std::uint64_t, OpIndex>> by_return_;
-  std::vector<StepCounts>
-      steps_before_;  // by operation: its session's steps before it
+  // By operation: its session's steps before it.
+  std::vector<StepCounts> steps_before_;
   // [s][t]: how many writes and reads of session t session s must see.
   std::vector<std::vector<StepCounts>> seen_of_;
   StepMap writes_;

@@ -52,9 +52,9 @@ class Writes {
     const std::size_t first =
         writer == kNoOp ? 0 : FirstAfter(history_.op(writer).return_seq);
     if (!over(first_return_[first])) return age;
-    age.missed = first_return_[first];
-    age.ns = call_ns - history_.op(age.missed).return_ns;
-    age.versions = CountReturned(first, call_seq);
+    age.missed_write = first_return_[first];
+    age.ns = call_ns - history_.op(age.missed_write).return_ns;
+    age.versions_behind = CountReturned(first, call_seq);
     return age;
   }
 
@@ -65,7 +65,8 @@ class Writes {
     OpIndex last = kNoOp;
     for (const OpIndex i : possible_) {
       const Operation& op = history_.op(i);
-      if (op.call_seq > scan.return_seq || Matches(history_, scan, i)) continue;
+      if (op.call_seq > scan.return_seq || MatchesScanFilter(history_, scan, i))
+        continue;
       if (last == kNoOp || op.return_seq > history_.op(last).return_seq) {
         last = i;
       }
@@ -106,7 +107,7 @@ void MeasureKey(const HistoryIndex& index, KeyId key,
   const Writes writes(history, index.OpsOnKey(key));
   for (const OpIndex i : index.OpsOnKey(key)) {
     const Operation& op = history.op(i);
-    if (!op.Observes() || !op.tag_known) continue;
+    if (!op.ObservesVersion() || !op.tag_known) continue;
     const OpIndex writer = index.WriterOf(key, op.observed_tag);
     const bool initial = op.observed_tag == kInitialTag;
     // A version that no write made has no age.
@@ -133,7 +134,7 @@ ReadAge MeasureScan(const HistoryIndex& index, const WritesByName& by_name,
     if (writer == kNoOp && row != rows.end()) return;
     const ReadAge age = writes.AgeOf(writer, scan.call_seq, scan.call_ns);
     oldest.could_be_stale |= age.could_be_stale;
-    if (age.missed != kNoOp && age.ns >= oldest.ns) oldest = age;
+    if (age.missed_write != kNoOp && age.ns >= oldest.ns) oldest = age;
   };
   for (const ScanPart& part : scan.parts) {
     for (const ScannedKeys& keys : part.keys) {
@@ -150,10 +151,10 @@ ReadAge MeasureScan(const HistoryIndex& index, const WritesByName& by_name,
 
 Finding ExplainScan(const History& history, const ReadAge& age,
                     const std::string& rule) {
-  const Operation& write = history.op(age.missed);
+  const Operation& write = history.op(age.missed_write);
   Finding finding{.kind = "stale-scan", .key = write.key};
-  finding.ops = {age.missed};
-  Complete(history, &finding);
+  finding.ops = {age.missed_write};
+  CompleteFinding(history, &finding);
   finding.at_ns = age.scan->return_ns;
   finding.explanation = {
       ResponseText(history, write),
@@ -169,25 +170,26 @@ Finding Explain(const HistoryIndex& index, const ReadAge& age,
   const History& history = index.history();
   if (age.scan != nullptr) return ExplainScan(history, age, rule);
   const Operation& read = history.op(age.read);
-  const Operation& write = history.op(age.missed);
+  const Operation& write = history.op(age.missed_write);
   Finding finding{.key = read.key};
-  finding.ops = {age.missed, age.read};
+  finding.ops = {age.missed_write, age.read};
   const OpIndex seen = index.WriterOf(read.key, read.observed_tag);
   if (seen != kNoOp) finding.ops.push_back(seen);
   finding.proof_op = age.read;
-  finding.victim_op = age.missed;
-  const Classification damage = Classify(index, age.read, age.missed);
+  finding.missed_write = age.missed_write;
+  const Classification damage = Classify(index, age.read, age.missed_write);
   finding.kind = damage.kind;
-  Complete(history, &finding);
+  CompleteFinding(history, &finding);
   finding.AddSentence(ResponseText(history, write));
   finding.AddSentence(DurationText(age.ns), " later, ", ClientText(read),
                       " called ", ActionText(history, read), "; it was ",
                       OutcomeText(history, read), " at ",
                       TimestampText(read.return_ns), ".");
   finding.AddSentence("So the response was at least ", DurationText(age.ns),
-                      " and ", age.versions,
-                      age.versions == 1 ? " version" : " versions", " old.");
-  finding.reason = finding.explanation.size();
+                      " and ", age.versions_behind,
+                      age.versions_behind == 1 ? " version" : " versions",
+                      " old.");
+  finding.cause_sentence_index = finding.explanation.size();
   finding.AddSentence(damage.evidence);
   finding.AddSentence(rule);
   return finding;
@@ -198,13 +200,13 @@ std::string StalenessSummary(std::vector<ReadAge> ages) {
   std::uint32_t versions = 0;
   std::size_t stale = 0;
   for (const ReadAge& age : ages) {
-    versions = std::max(versions, age.versions);
-    stale += age.missed == kNoOp ? 0 : 1;
+    versions = std::max(versions, age.versions_behind);
+    stale += age.missed_write == kNoOp ? 0 : 1;
   }
   const auto quantile = [&ages](std::size_t per_mille) {
     return DurationText(ages[(ages.size() - 1) * per_mille / 1000].ns);
   };
-  return absl::StrCat(stale, " of ", CountOf(ages.size(), "read"),
+  return absl::StrCat(stale, " of ", PluralizedCount(ages.size(), "read"),
                       " stale; age p50 ", quantile(500), ", p99 ",
                       quantile(990), ", max ", quantile(1000), ", ", versions,
                       versions == 1 ? " version" : " versions");
@@ -260,16 +262,16 @@ CheckResult CheckRegular(const HistoryIndex& index,
   result.method = "real-time order";
   result.coverage = result.steps = ages.size();
   for (const ReadAge& age : ages) {
-    if (age.missed == kNoOp) continue;
+    if (age.missed_write == kNoOp) continue;
     AddFinding(index, age,
                "Violated property: a read sees the last write that completed "
                "before it began, or a concurrent write (regular register).",
                &result);
   }
   result.summary = absl::StrCat(result.violations, " of ",
-                                CountOf(ages.size(), "read"), " stale");
+                                PluralizedCount(ages.size(), "read"), " stale");
   MarkIfUntested(ages, &result);
-  Finish(&result);
+  SortAndTrimFindings(&result);
   return result;
 }
 
@@ -288,7 +290,7 @@ CheckResult CheckStaleness(const HistoryIndex& index,
   }
   if (!ages.empty()) result.summary = StalenessSummary(ages);
   MarkIfUntested(ages, &result);
-  Finish(&result);
+  SortAndTrimFindings(&result);
   return result;
 }
 

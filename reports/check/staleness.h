@@ -20,15 +20,16 @@
 
 namespace wringer::reports {
 
-// The age of one answered read. `ns` and `versions` are 0 if it was fresh.
+// The age of one answered read. `ns` and `versions_behind` are 0 if it was
+// fresh.
 struct ReadAge {
   OpIndex read = kNoOp;  // kNoOp for a scan
   const Scan* scan = nullptr;
   // A write of the key was acknowledged before, so the read could be stale.
   bool could_be_stale = false;
-  OpIndex missed = kNoOp;  // the first newer write it should have seen
+  OpIndex missed_write = kNoOp;  // the first newer write it should have seen
   std::int64_t ns = 0;
-  std::uint32_t versions = 0;
+  std::uint32_t versions_behind = 0;
 };
 
 // Measures every answered read whose version is known. The result is grouped by

@@ -32,8 +32,8 @@
 namespace wringer::reports {
 
 enum class ConflictKind : std::uint8_t {
-  kNeverWritten,  // a read saw, or a cas replaced, a version that no operation
-                  // wrote
+  // A read saw, or a cas replaced, a version that no operation wrote.
+  kNeverWritten,
   kWrongValue,    // a read has a version's tag but other bytes
   kFutureRead,    // reader returned before the write was called
   kWrongRefusal,  // a cas was refused though it saw what it expected
@@ -47,28 +47,30 @@ enum class ConflictKind : std::uint8_t {
 struct Conflict {
   ConflictKind kind = ConflictKind::kOutOfOrder;
   // True for kOutOfOrder inside a chain: A comes before B because
-  // compare-and-sets lead from A to B. Then a_first and b_late are not set.
-  bool chained = false;
+  // compare-and-sets lead from A to B. Then a_returned_op and b_called_op are
+  // not set.
+  bool within_cas_chain = false;
   std::uint64_t time = 0;  // call or return that completes the proof
-  // For kOutOfOrder: a_first returned before b_late was called, so version A
-  // came before B. Also, b_first returned before a_late was called, so B came
-  // before A. a_write and b_write wrote A and B. For the initial version,
-  // a_write and a_first are kNoOp. For kLostUpdate: a_late is the later
-  // compare-and-set, and b_late the earlier one. For other kinds: a_late is the
-  // read or compare-and-set with the wrong response.
+  // For kOutOfOrder: a_returned_op returned before b_called_op was called, so
+  // version A came before B. Also, b_returned_op returned before a_called_op
+  // was called, so B came before A. a_write and b_write wrote A and B. For the
+  // initial version, a_write and a_returned_op are kNoOp. For kLostUpdate:
+  // a_called_op is the later compare-and-set, and b_called_op the earlier one.
+  // For other kinds: a_called_op is the read or compare-and-set with the wrong
+  // response.
   OpIndex a_write = kNoOp;
-  OpIndex a_first = kNoOp;
-  OpIndex a_late = kNoOp;
+  OpIndex a_returned_op = kNoOp;
+  OpIndex a_called_op = kNoOp;
   OpIndex b_write = kNoOp;
-  OpIndex b_first = kNoOp;
-  OpIndex b_late = kNoOp;
+  OpIndex b_returned_op = kNoOp;
+  OpIndex b_called_op = kNoOp;
 };
 
 struct ZoneVerdict {
   bool applicable = true;  // false: a response has no tag, or ids repeat
-  std::uint64_t conflicts = 0;
-  std::uint64_t constrained = 0;  // operations in a cluster
-  Conflict first;                 // the earliest conflict
+  std::uint64_t conflict_count = 0;
+  std::uint64_t clustered_op_count = 0;  // operations in a cluster
+  Conflict first_conflict;               // the earliest conflict
 };
 
 // Checks one key after the other and reuses its memory: a few words for each
@@ -80,34 +82,36 @@ class ZoneChecker {
   // `ops` are the operations of one key that must be ordered.
   ZoneVerdict Check(KeyId key, OpSpan ops);
 
+  // Event number plus one; 0: before the run.
  private:
-  using Time = std::uint64_t;  // event number plus one; 0: before the run
+  using Time = std::uint64_t;
   using ClusterId = std::uint32_t;
   static constexpr ClusterId kNone = ~ClusterId{0};
 
   struct Cluster {
-    Time first = kNeverSeq;  // earliest return
-    Time last = 0;           // latest call
-    OpIndex writer = kNoOp;  // kNoOp: the initial version
-    OpIndex first_op = kNoOp;
-    OpIndex last_op = kNoOp;
-    ClusterId source = kNone;     // the version that this cas replaced
-    ClusterId successor = kNone;  // the cas that replaced this version
-    bool live = false;            // the version certainly existed
-    bool placed = false;          // in a chain already
+    Time earliest_return = kNeverSeq;  // earliest return
+    Time latest_call = 0;              // latest call
+    OpIndex writer = kNoOp;            // kNoOp: the initial version
+    OpIndex earliest_return_op = kNoOp;
+    OpIndex latest_call_op = kNoOp;
+    ClusterId predecessor = kNone;   // the version that this cas replaced
+    ClusterId successor = kNone;     // the cas that replaced this version
+    bool certainly_existed = false;  // the version certainly existed
+    bool in_chain = false;           // in a chain already
   };
   struct Zone {
-    Time first = kNeverSeq;
-    Time last = 0;
-    ClusterId first_cluster = kNone;  // clusters of `first` and `last`
-    ClusterId last_cluster = kNone;
+    Time earliest_return = kNeverSeq;
+    Time latest_call = 0;
+    // Clusters of `first` and `latest_call`.
+    ClusterId earliest_cluster = kNone;
+    ClusterId latest_cluster = kNone;
   };
 
   void MakeClusters(OpSpan ops);
   void AddReaders(OpSpan ops);
   bool AddReaderToCluster(OpIndex reader, ClusterId cluster);
   void LinkCompareAndSets();
-  void LinkSource(ClusterId id, std::vector<ClusterId>* work);
+  void LinkPredecessor(ClusterId id, std::vector<ClusterId>* work);
   void BuildChains();
   Zone WalkChain(ClusterId head);
   void CompareZones();

@@ -119,7 +119,7 @@ std::string ParseConstraint(Slice text, Constraint* need) {
     need->op = op;
     const Slice amount =
         absl::StripAsciiWhitespace(rest.substr(Slice(sign).size()));
-    const Unit unit = Info(*measure).unit;
+    const Unit unit = GetMeasureInfo(*measure).unit;
     if (ParseAmount(amount, unit, &need->value)) return "";
     return absl::StrCat("invalid value \"", amount, "\" for ", id,
                         ": expected a value such as ", ExampleOf(unit));
@@ -128,7 +128,7 @@ std::string ParseConstraint(Slice text, Constraint* need) {
                       "==0, or one of < <= > >= !=");
 }
 
-bool Meets(const ComparedRun& run, const Constraint& need) {
+bool MeetsConstraint(const ComparedRun& run, const Constraint& need) {
   if (need.is_guarantee) {
     const GuaranteeState state = run.guarantees[need.guarantee];
     return state == GuaranteeState::kHolds ||
@@ -148,10 +148,10 @@ bool WasTested(const ComparedCell& cell, const Constraint& need) {
   });
 }
 
-bool Meets(const ComparedCell& cell, const Constraint& need) {
+bool MeetsConstraint(const ComparedCell& cell, const Constraint& need) {
   return WasTested(cell, need) &&
          absl::c_all_of(cell.runs, [&need](const ComparedRun& run) {
-           return Meets(run, need);
+           return MeetsConstraint(run, need);
          });
 }
 
@@ -160,7 +160,7 @@ bool MeetsExpectations(const ComparedCell& cell) {
     return run.unmet_expectation.empty();
   };
   const auto missed = [](const ComparedRun& run) {
-    return !run.unmet_expectation.empty() && !run.unmeasured;
+    return !run.unmet_expectation.empty() && !run.expectation_unmeasured;
   };
   return absl::c_none_of(cell.runs, missed) && absl::c_any_of(cell.runs, met);
 }
@@ -172,12 +172,12 @@ bool IsEligible(const Comparison& comparison, const ComparedCell& cell) {
                           return run.defect.empty() && run.dead.empty();
                         }) &&
          absl::c_all_of(comparison.needs, [&cell](const Constraint& need) {
-           return Meets(cell, need);
+           return MeetsConstraint(cell, need);
          });
 }
 
-std::size_t RunsWith(const ComparedCell& cell, std::size_t guarantee,
-                     GuaranteeState state) {
+std::size_t CountRunsInState(const ComparedCell& cell, std::size_t guarantee,
+                             GuaranteeState state) {
   return static_cast<std::size_t>(
       absl::c_count_if(cell.runs, [&](const ComparedRun& run) {
         return run.guarantees[guarantee] == state;

@@ -51,7 +51,7 @@ struct ComparedRun {
   std::uint64_t faults_effective = 0;
   // Hash of which nodes every fault hit, and when. Differs between designs if
   // a fault aims at a role, such as the leader.
-  std::uint64_t faults_hash = 0;
+  std::uint64_t fault_targets_hash = 0;
   // A bug of the database or the simulator, unacceptable in any design: a
   // crash, a broken invariant, a cluster that stays stuck. Empty: none.
   std::string defect{};
@@ -64,13 +64,15 @@ struct ComparedRun {
   std::string unmet_expectation{};
   // The ids of the required steps that did not happen, separated by commas.
   std::string missed_steps{};
-  bool unmeasured = false;  // `unmet_expectation` could not be measured
+  // `unmet_expectation` could not be measured.
+  bool expectation_unmeasured = false;
   // True if the load ended during a write outage, so its length is unknown.
   bool ends_in_outage = false;
   // True if all clients were waiting for writes for a while, so that nobody
   // tried whether reads were available.
   bool reads_blocked = false;
-  std::uint64_t kinds_fired = 0;  // one bit for each kind of fault that fired
+  // One bit for each kind of fault that fired.
+  std::uint64_t fired_fault_kinds = 0;
   ThroughputTimeline timeline{};
 
   bool operator==(const ComparedRun&) const = default;
@@ -141,11 +143,11 @@ std::string ParseConstraint(Slice text, Constraint* need);
 // True if the run meets the condition. An untested guarantee counts as met, an
 // undecided one does not. If the run has no value for the measure, only a
 // condition on lost_acks is met: without acknowledged writes, none is lost.
-bool Meets(const ComparedRun& run, const Constraint& need);
+bool MeetsConstraint(const ComparedRun& run, const Constraint& need);
 // True if some run of the cell tested the condition.
 bool WasTested(const ComparedCell& cell, const Constraint& need);
 // True if a run tested the condition and no run broke it.
-bool Meets(const ComparedCell& cell, const Constraint& need);
+bool MeetsConstraint(const ComparedCell& cell, const Constraint& need);
 // True if no run violated the scenario's [expect], and at least one run has
 // measured all of its entries.
 bool MeetsExpectations(const ComparedCell& cell);
@@ -154,8 +156,8 @@ bool MeetsExpectations(const ComparedCell& cell);
 bool IsEligible(const Comparison& comparison, const ComparedCell& cell);
 
 // The number of runs of `cell` in which `guarantee` has this `state`.
-std::size_t RunsWith(const ComparedCell& cell, std::size_t guarantee,
-                     GuaranteeState state);
+std::size_t CountRunsInState(const ComparedCell& cell, std::size_t guarantee,
+                             GuaranteeState state);
 
 }  // namespace wringer::reports
 

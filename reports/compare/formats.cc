@@ -67,7 +67,7 @@ class JsonDocument {
     json_.Field("baseline", comparison_.baseline);
     json_.List("needs", comparison_.needs, &Constraint::text);
     json_.List("best", comparison_.best,
-               [](Measure best) { return Info(best).id; });
+               [](Measure best) { return GetMeasureInfo(best).id; });
     json_.Field("head", Recommendation(comparison_));
     json_.Field("risks", RiskNotes(comparison_));
     json_.Field("refused", IneligibleCells(comparison_));
@@ -95,7 +95,8 @@ class JsonDocument {
     json_.Key("rows").Array();
     for (const ComparisonRow& row : table) {
       json_.Object().Field("title", row.title);
-      json_.Field("measure", row.measure ? Info(*row.measure).id : "");
+      json_.Field("measure",
+                  row.measure ? GetMeasureInfo(*row.measure).id : "");
       json_.Field("guarantee",
                   row.guarantee ? Guarantees()[*row.guarantee].id : "");
       json_.Field("short", std::ranges::count(few, row.title,
@@ -132,7 +133,7 @@ class JsonDocument {
   void WriteColumns() {
     json_.Key("measures").Array();
     for (const Measure measure : MeasuresShown(comparison_)) {
-      const MeasureInfo& info = Info(measure);
+      const MeasureInfo& info = GetMeasureInfo(measure);
       json_.Object()
           .Field("id", info.id)
           .Field("title", info.title)
@@ -162,19 +163,19 @@ class JsonDocument {
     json_.Field("risk", cell.risk);
     json_.Field("position", cell.position).Field("curve", cell.curve);
     json_.Field("recommended",
-                recommends_ &&
-                    Choose(comparison_, cell.load).cells == std::vector{index});
+                recommends_ && ChooseDesign(comparison_, cell.load).cells ==
+                                   std::vector{index});
     const std::optional<Measure> bottleneck = BottleneckOf(cell);
-    json_.Field("bottleneck", bottleneck ? Info(*bottleneck).id : "");
+    json_.Field("bottleneck", bottleneck ? GetMeasureInfo(*bottleneck).id : "");
     const std::vector<Measure> measures = MeasuresShown(comparison_);
     json_.Key("figures").Object();
     for (const Measure measure : measures) {
-      json_.Key(Info(measure).id);
-      WriteNumber(SummarizeMeasure(cell, measure).figure);
+      json_.Key(GetMeasureInfo(measure).id);
+      WriteNumber(SummarizeMeasure(cell, measure).ranking_value);
     }
     json_.End().Key("values").Object();
     for (const Measure measure : measures) {
-      json_.Key(Info(measure).id).Array();
+      json_.Key(GetMeasureInfo(measure).id).Array();
       for (const ComparedRun& run : cell.runs) {
         WriteNumber(run.values[std::size_t(measure)]);
       }
@@ -251,7 +252,7 @@ std::string ComparisonCsv(const Comparison& comparison) {
     absl::StrAppend(&out, ",", guarantee.id);
   }
   for (std::size_t i = 0; i < kMeasureCount; ++i) {
-    absl::StrAppend(&out, ",", Info(Measure(i)).id);
+    absl::StrAppend(&out, ",", GetMeasureInfo(Measure(i)).id);
   }
   absl::StrAppend(&out, "\n");
   for (const ComparedCell& cell : comparison.cells) {

@@ -96,8 +96,9 @@ struct CallStatistics {
 
 // Sets `measure` to a quantile of `latency`, or to kNoValue if it is empty.
 // Returns the new value.
-std::int64_t Fill(Measure measure, const ClientLatency& latency,
-                  std::uint32_t per_million, MeasuredValues* values) {
+std::int64_t SetLatencyQuantile(Measure measure, const ClientLatency& latency,
+                                std::uint32_t per_million,
+                                MeasuredValues* values) {
   return (*values)[std::size_t(measure)] = latency.Quantile(per_million);
 }
 
@@ -117,7 +118,7 @@ void FillStaleness(const History& history, std::int64_t from_ns,
         age.scan != nullptr ? age.scan->call_ns : history.op(age.read).call_ns;
     if (call < from_ns || call >= to_ns) continue;
     ++reads;
-    stale += age.versions > 0;
+    stale += age.versions_behind > 0;
     oldest = std::max(oldest, age.ns);
   }
   // Round up, so that one stale read among millions is not 0.
@@ -146,7 +147,8 @@ void FillRegions(const History& history, const Interval& load,
   std::int64_t slowest = kNoValue;
   for (std::size_t i = 0; i < kMax; ++i) {
     const auto fill = [&](Measure first, const ClientLatency& one) {
-      return Fill(Measure(std::size_t(first) + i), one, 500'000, values);
+      return SetLatencyQuantile(Measure(std::size_t(first) + i), one, 500'000,
+                                values);
     };
     const std::int64_t median = fill(Measure::kWriteRegion1, latency[0][i]);
     const bool unserved = wrote[i] && median == kNoValue;
@@ -264,16 +266,16 @@ void MeasureHistory(const History& history, std::int64_t from_ns,
     if (scan.call_ns >= from_ns && scan.call_ns < to_ns)
       scans.Add(scan, steady);
   }
-  Fill(Measure::kWriteP50, writes.latency, 500'000, values);
-  Fill(Measure::kWriteP99, writes.latency, 990'000, values);
-  Fill(Measure::kWriteP999, writes.latency, 999'000, values);
-  Fill(Measure::kReadP50, reads.latency, 500'000, values);
-  Fill(Measure::kReadP99, reads.latency, 990'000, values);
-  Fill(Measure::kReadP999, reads.latency, 999'000, values);
+  SetLatencyQuantile(Measure::kWriteP50, writes.latency, 500'000, values);
+  SetLatencyQuantile(Measure::kWriteP99, writes.latency, 990'000, values);
+  SetLatencyQuantile(Measure::kWriteP999, writes.latency, 999'000, values);
+  SetLatencyQuantile(Measure::kReadP50, reads.latency, 500'000, values);
+  SetLatencyQuantile(Measure::kReadP99, reads.latency, 990'000, values);
+  SetLatencyQuantile(Measure::kReadP999, reads.latency, 999'000, values);
   (*values)[std::size_t(Measure::kWriteMean)] = writes.latency.Mean();
   (*values)[std::size_t(Measure::kReadMean)] = reads.latency.Mean();
-  Fill(Measure::kScanP50, scans.latency, 500'000, values);
-  Fill(Measure::kScanP99, scans.latency, 990'000, values);
+  SetLatencyQuantile(Measure::kScanP50, scans.latency, 500'000, values);
+  SetLatencyQuantile(Measure::kScanP99, scans.latency, 990'000, values);
   const std::int64_t length = std::max<std::int64_t>(1, steady.length());
   (*values)[std::size_t(Measure::kThroughput)] =
       (reads.answers + writes.answers + scans.answers) * kSecondNs / length;

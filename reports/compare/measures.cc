@@ -18,8 +18,8 @@ constexpr bool kAbsolute = false;
 constexpr bool kUseWorstRun = true;
 constexpr bool kUseMedianRun = false;
 
-// Values for MeasureInfo::blur, in per mille. Two results that differ by no
-// more than this count as equal, because the simulator is not exact. The
+// Values for MeasureInfo::noise_margin, in per mille. Two results that differ
+// by no more than this count as equal, because the simulator is not exact. The
 // throughput of three real nodes differed from the prediction by 6 to 19 %, and
 // their 99th percentile latency was up to three times as high (see
 // scripts/benchmarks/bench-servers). Most of this error is the same for all
@@ -232,7 +232,7 @@ std::string BytesText(std::int64_t bytes) {
 
 }  // namespace
 
-const MeasureInfo& Info(Measure measure) {
+const MeasureInfo& GetMeasureInfo(Measure measure) {
   return kMeasures[std::size_t(measure)];
 }
 
@@ -273,7 +273,7 @@ std::string DifferenceText(const MeasureInfo& info, std::int64_t value) {
   constexpr std::int64_t kManyTimes = 3'000;
   const char* sign = value > 0 ? "+" : value < 0 ? "-" : "";
   const std::int64_t size = std::abs(value);
-  if (info.relative) {
+  if (info.relative_difference) {
     if (value >= kManyTimes) {
       return absl::StrCat(CountText(std::uint64_t(value + 1'500) / 1'000), "x");
     }

@@ -24,9 +24,9 @@ enum class Measure : std::uint8_t {
   kReadAvailability,
   kWriteOutage,
   kReadOutage,
-  kElection,
-  kCatchUp,
-  kSettleTime,
+  kElectionTime,
+  kCatchUpTime,
+  kConvergenceTime,
   kThroughput,
   kWriteP50,
   kWriteMean,
@@ -95,7 +95,7 @@ struct MeasureInfo {
   bool more_is_better;
   // If true, differences are shown in per cent of the baseline; otherwise in
   // the measure's unit.
-  bool relative;
+  bool relative_difference;
   // True if the design is judged by its worst run, not by the median: an outage
   // of a minute matters even if only one failover in ten has it.
   bool worst;
@@ -104,10 +104,10 @@ struct MeasureInfo {
   // margin. For outages and the time to settle, a difference is also ignored if
   // both values are below 50 ms.
   std::int64_t noise_margin;
-  RowVisibility shown;
+  RowVisibility visibility;
 };
 
-const MeasureInfo& Info(Measure measure);
+const MeasureInfo& GetMeasureInfo(Measure measure);
 std::optional<Measure> FindMeasure(Slice id);
 
 // The run has no value of this measure: for example, there were no reads.

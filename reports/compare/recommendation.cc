@@ -43,7 +43,7 @@ std::string JoinNames(std::vector<std::string> names) {
 }
 
 // Describes a missed condition, for example "acknowledged writes were lost".
-std::string MissedText(const Constraint& need) {
+std::string UnmetConstraintText(const Constraint& need) {
   if (need.text == "lost_acks==0") return "acknowledged writes were lost";
   if (!need.is_guarantee) return absl::StrCat(need.text, " was not met");
   return absl::StrCat(Guarantees()[need.guarantee].title, " was violated");
@@ -56,7 +56,7 @@ std::string IneligibilityReason(const Comparison& comparison,
       cell.runs, [](const ComparedRun& run) { return !run.defect.empty(); });
   if (defects > 0) {
     reasons.push_back(absl::StrCat("defects in ", defects, " of ",
-                                   CountOf(cell.runs.size(), "run")));
+                                   PluralizedCount(cell.runs.size(), "run")));
   }
   for (const auto& [text, what] :
        {std::pair(&ComparedRun::dead, "did not recover"),
@@ -67,20 +67,22 @@ std::string IneligibilityReason(const Comparison& comparison,
     }
     if (texts.empty()) continue;
     reasons.push_back(absl::StrCat(what, " in ", texts.size(), " of ",
-                                   CountOf(cell.runs.size(), "run"), " (",
-                                   texts[0], ")"));
+                                   PluralizedCount(cell.runs.size(), "run"),
+                                   " (", texts[0], ")"));
   }
   for (const Constraint& need : comparison.needs) {
     if (!WasTested(cell, need)) {
       reasons.push_back(absl::StrCat(need.text, " was not tested in any run"));
       continue;
     }
-    const auto missed = absl::c_count_if(
-        cell.runs,
-        [&need](const ComparedRun& run) { return !Meets(run, need); });
+    const auto missed =
+        absl::c_count_if(cell.runs, [&need](const ComparedRun& run) {
+          return !MeetsConstraint(run, need);
+        });
     if (missed == 0) continue;
-    reasons.push_back(absl::StrCat(MissedText(need), " in ", missed, " of ",
-                                   CountOf(cell.runs.size(), "run")));
+    reasons.push_back(absl::StrCat(UnmetConstraintText(need), " in ", missed,
+                                   " of ",
+                                   PluralizedCount(cell.runs.size(), "run")));
   }
   return absl::StrJoin(reasons, ", ");
 }
@@ -129,7 +131,7 @@ bool BlocksReads(const ComparedCell& cell) {
 }
 
 std::string RecommendationAt(const Comparison& comparison, Slice load) {
-  const Choice choice = Choose(comparison, load);
+  const DesignChoice choice = ChooseDesign(comparison, load);
   if (choice.cells.empty()) return "No design meets the requirements.";
   std::vector<std::string> names;
   bool measured = false;
@@ -137,7 +139,7 @@ std::string RecommendationAt(const Comparison& comparison, Slice load) {
     const ComparedCell& cell = comparison.cells[i];
     names.push_back(cell.design);
     for (const Measure measure : comparison.best) {
-      measured |= SummarizeMeasure(cell, measure).runs > 0;
+      measured |= SummarizeMeasure(cell, measure).run_count > 0;
     }
   }
   if (!measured) return "No run measured the metrics of --best.";
@@ -145,14 +147,15 @@ std::string RecommendationAt(const Comparison& comparison, Slice load) {
     return absl::StrCat(
         "Recommended: ", names[0],
         choice.decided_by
-            ? absl::StrCat(", by ", Info(*choice.decided_by).id, ".")
+            ? absl::StrCat(", by ", GetMeasureInfo(*choice.decided_by).id, ".")
             : ". No other design meets the requirements.");
   }
   if (!IntervalOfMedian(comparison.cells[0].runs.size())) {
     return "Too few seeds to recommend a design: use --seeds 6 or more.";
   }
   std::vector<std::string> ids;
-  for (const Measure measure : comparison.best) ids.push_back(Info(measure).id);
+  for (const Measure measure : comparison.best)
+    ids.push_back(GetMeasureInfo(measure).id);
   return absl::StrCat("No clear difference in ", absl::StrJoin(ids, " or "),
                       " between ", JoinNames(names),
                       ": they are within chance or the simulator's accuracy.");
@@ -192,7 +195,7 @@ std::vector<std::string> UncheckedGuarantees(const Comparison& comparison) {
        ++i) {
     const bool unchecked =
         absl::c_all_of(comparison.cells, [i](const ComparedCell& cell) {
-          return RunsWith(cell, i, GuaranteeState::kUntested) ==
+          return CountRunsInState(cell, i, GuaranteeState::kUntested) ==
                  cell.runs.size();
         });
     if (unchecked) titles.push_back(Guarantees()[i].title);
@@ -236,7 +239,7 @@ std::vector<std::string> RiskNotes(const Comparison& comparison) {
     if (cell.risk.empty()) continue;
     const bool chosen =
         !comparison.best.empty() &&
-        absl::c_linear_search(Choose(comparison, cell.load).cells, i);
+        absl::c_linear_search(ChooseDesign(comparison, cell.load).cells, i);
     order.emplace_back((chosen ? 0 : 2) + (cell.may_lose_writes ? 0 : 1), i);
   }
   absl::c_sort(order);
@@ -320,8 +323,9 @@ std::vector<std::string> FairnessNotes(const Comparison& comparison) {
 }
 
 std::string RunsText(std::size_t cells, std::size_t seeds) {
-  return absl::StrCat(CountOf(cells, "design"), ", ",
-                      seeds > 1 ? "median of " : "", CountOf(seeds, "seed"));
+  return absl::StrCat(PluralizedCount(cells, "design"), ", ",
+                      seeds > 1 ? "median of " : "",
+                      PluralizedCount(seeds, "seed"));
 }
 
 }  // namespace wringer::reports

@@ -9,7 +9,7 @@
 namespace wringer::reports {
 namespace {
 
-// The result of Cost() if no run has a value of the measure.
+// The result of RankingCost() if no run has a value of the measure.
 constexpr std::int64_t kNoCost = std::numeric_limits<std::int64_t>::max();
 
 std::int64_t ValueOf(const ComparedRun& run, Measure measure) {
@@ -49,12 +49,13 @@ std::size_t BinomialLowerBound(std::size_t n) {
   return k;
 }
 
-// The value of the cell's median or worst run (MeasureSummary::figure), negated
-// if more is better, so that a lower cost is always better.
-std::int64_t Cost(const ComparedCell& cell, Measure measure) {
+// The value of the cell's median or worst run (MeasureSummary::ranking_value),
+// negated if more is better, so that a lower cost is always better.
+std::int64_t RankingCost(const ComparedCell& cell, Measure measure) {
   const MeasureSummary spread = SummarizeMeasure(cell, measure);
-  if (spread.runs == 0) return kNoCost;
-  return Info(measure).more_is_better ? -spread.figure : spread.figure;
+  if (spread.run_count == 0) return kNoCost;
+  return GetMeasureInfo(measure).more_is_better ? -spread.ranking_value
+                                                : spread.ranking_value;
 }
 
 // True if so many runs of `worse` are clearly worse than every run of `better`
@@ -64,15 +65,15 @@ std::int64_t Cost(const ComparedCell& cell, Measure measure) {
 // Location", 1954). That must be at most 1 in 25, which takes 4 or 5 runs.
 bool IsRepeatedlyWorse(const ComparedCell& worse, const ComparedCell& better,
                        Measure measure) {
-  const MeasureInfo& info = Info(measure);
+  const MeasureInfo& info = GetMeasureInfo(measure);
   const MeasureSummary limit = SummarizeMeasure(better, measure);
-  std::size_t own = SummarizeMeasure(worse, measure).runs;
-  std::size_t all = own + limit.runs;
+  std::size_t own = SummarizeMeasure(worse, measure).run_count;
+  std::size_t all = own + limit.run_count;
   double chance = 1;
   for (const ComparedRun& run : worse.runs) {
     const std::int64_t value = ValueOf(run, measure);
-    if (value == kNoValue || IsWithinNoise(info, value, limit.figure) ||
-        (value > limit.figure) == info.more_is_better) {
+    if (value == kNoValue || IsWithinNoise(info, value, limit.ranking_value) ||
+        (value > limit.ranking_value) == info.more_is_better) {
       continue;
     }
     chance *= static_cast<double>(own--) / static_cast<double>(all--);
@@ -84,16 +85,18 @@ Difference DifferenceOfWorst(const ComparedCell& cell, const ComparedCell& base,
                              Measure measure) {
   const MeasureSummary ours = SummarizeMeasure(cell, measure);
   const MeasureSummary theirs = SummarizeMeasure(base, measure);
-  if (ours.runs == 0 || theirs.runs == 0) return {};
-  const std::int64_t size = ours.figure - theirs.figure;
+  if (ours.run_count == 0 || theirs.run_count == 0) return {};
+  const std::int64_t size = ours.ranking_value - theirs.ranking_value;
   const bool repeats = IsRepeatedlyWorse(cell, base, measure) ||
                        IsRepeatedlyWorse(base, cell, measure);
   return {
-      .known = true,
-      .within_noise = IsWithinNoise(Info(measure), ours.figure, theirs.figure),
+      .has_value = true,
+      .within_noise = IsWithinNoise(GetMeasureInfo(measure), ours.ranking_value,
+                                    theirs.ranking_value),
       .median = size,
       .has_interval =
-          IntervalOfMedian(std::min(ours.runs, theirs.runs)).has_value(),
+          IntervalOfMedian(std::min(ours.run_count, theirs.run_count))
+              .has_value(),
       .low = repeats ? size : std::min<std::int64_t>(size, 0),
       .high = repeats ? size : std::max<std::int64_t>(size, 0)};
 }
@@ -126,7 +129,7 @@ MeasureSummary SummarizeMeasure(const ComparedCell& cell, Measure measure) {
   if (values.empty()) return {};
   absl::c_sort(values);
   const std::size_t last = values.size() - 1;
-  const MeasureInfo& info = Info(measure);
+  const MeasureInfo& info = GetMeasureInfo(measure);
   const std::int64_t worst =
       info.more_is_better ? values.front() : values.back();
   return {values.size(), info.worst ? worst : values[last / 2]};
@@ -143,7 +146,7 @@ std::optional<Measure> BottleneckOf(const ComparedCell& cell) {
                                          {kEngineReadsBusy, kEngineWritesBusy},
                                          {kSyncsBusy}};
   const auto busy = [&cell](Measure one) {
-    return SummarizeMeasure(cell, one).figure;
+    return SummarizeMeasure(cell, one).ranking_value;
   };
   // A closed loop may wait for several resources in turn, and saturate none.
   constexpr std::int64_t kMostOfTheTime = 500'000;
@@ -156,22 +159,23 @@ std::optional<Measure> BottleneckOf(const ComparedCell& cell) {
   return std::nullopt;
 }
 
-std::optional<Ranks> IntervalOfMedian(std::size_t n) {
+std::optional<RankInterval> IntervalOfMedian(std::size_t n) {
   const std::size_t below = n == 0 ? 0 : BinomialLowerBound(n);
   if (below == 0) return std::nullopt;
-  return Ranks{below - 1, n - below};
+  return RankInterval{below - 1, n - below};
 }
 
 Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
                         Measure measure) {
   constexpr std::int64_t kPerMille = 1'000;
-  if (Info(measure).worst) return DifferenceOfWorst(cell, base, measure);
+  if (GetMeasureInfo(measure).worst)
+    return DifferenceOfWorst(cell, base, measure);
   std::vector<std::int64_t> differences;
   for (std::size_t i = 0; i < cell.runs.size() && i < base.runs.size(); ++i) {
     const std::int64_t ours = ValueOf(cell.runs[i], measure);
     const std::int64_t theirs = ValueOf(base.runs[i], measure);
     if (ours == kNoValue || theirs == kNoValue) continue;
-    if (!Info(measure).relative || ours == theirs) {
+    if (!GetMeasureInfo(measure).relative_difference || ours == theirs) {
       differences.push_back(ours - theirs);
     } else if (theirs != 0) {
       differences.push_back((ours - theirs) * kPerMille / theirs);
@@ -179,10 +183,11 @@ Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
   }
   if (differences.empty()) return {};
   absl::c_sort(differences);
-  Difference result{.known = true,
+  Difference result{.has_value = true,
                     .within_noise = IsWithinNoise(
-                        Info(measure), SummarizeMeasure(cell, measure).figure,
-                        SummarizeMeasure(base, measure).figure),
+                        GetMeasureInfo(measure),
+                        SummarizeMeasure(cell, measure).ranking_value,
+                        SummarizeMeasure(base, measure).ranking_value),
                     .median = differences[(differences.size() - 1) / 2]};
   if (const auto ranks = IntervalOfMedian(differences.size())) {
     result.has_interval = true;
@@ -192,9 +197,9 @@ Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
   return result;
 }
 
-Choice Choose(const Comparison& comparison, Slice load) {
+DesignChoice ChooseDesign(const Comparison& comparison, Slice load) {
   const std::vector<ComparedCell>& cells = comparison.cells;
-  Choice choice;
+  DesignChoice choice;
   for (std::size_t i = 0; i < cells.size(); ++i) {
     if (cells[i].load == load && IsEligible(comparison, cells[i])) {
       choice.cells.push_back(i);
@@ -202,12 +207,14 @@ Choice Choose(const Comparison& comparison, Slice load) {
   }
   if (choice.cells.empty()) return choice;
   for (const Measure measure : comparison.best) {
-    const auto cost = [&](std::size_t i) { return Cost(cells[i], measure); };
+    const auto cost = [&](std::size_t i) {
+      return RankingCost(cells[i], measure);
+    };
     const std::size_t best = std::ranges::min(choice.cells, {}, cost);
     const auto is_worse = [&](std::size_t i) {
       return cost(i) > cost(best) &&
              (cost(i) == kNoCost ||
-              DifferenceOf(cells[best], cells[i], measure).clear());
+              DifferenceOf(cells[best], cells[i], measure).is_significant());
     };
     if (std::erase_if(choice.cells, is_worse) > 0) choice.decided_by = measure;
   }
@@ -232,9 +239,9 @@ std::size_t SeedsWithOtherFaults(const Comparison& comparison) {
   std::size_t others = 0;
   const std::size_t seeds = comparison.cells[0].runs.size();
   for (std::size_t i = 0; i < seeds; ++i) {
-    const std::uint64_t first = comparison.cells[0].runs[i].faults_hash;
+    const std::uint64_t first = comparison.cells[0].runs[i].fault_targets_hash;
     others += absl::c_any_of(comparison.cells, [&](const ComparedCell& cell) {
-      return cell.runs[i].faults_hash != first;
+      return cell.runs[i].fault_targets_hash != first;
     });
   }
   return others;

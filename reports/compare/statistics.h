@@ -18,10 +18,10 @@ namespace wringer::reports {
 
 // The values of one measure over all runs that have it.
 struct MeasureSummary {
-  std::size_t runs = 0;  // 0: the other fields are not valid
+  std::size_t run_count = 0;  // 0: the other fields are not valid
   // The value used to rank the design: the median, or the worst run if
   // MeasureInfo::worst.
-  std::int64_t figure = kNoValue;
+  std::int64_t ranking_value = kNoValue;
 };
 // Empty for the availability and the outage of reads if one run had
 // ComparedRun::reads_blocked, because the worst run is then unknown.
@@ -38,19 +38,20 @@ std::optional<Measure> BottleneckOf(const ComparedCell& cell);
 // possible seeds lies between their values, with a confidence of at least 95 %.
 // Returns nullopt if n < 6, because then even the smallest and the largest
 // value do not give that confidence.
-struct Ranks {
+struct RankInterval {
   std::size_t low = 0;
   std::size_t high = 0;
 };
-std::optional<Ranks> IntervalOfMedian(std::size_t n);
+std::optional<RankInterval> IntervalOfMedian(std::size_t n);
 
 // The difference of `cell` from `base`, seed by seed. In per mille of the base
 // for a relative measure, else in the measure's unit. For MeasureInfo::worst,
 // `median` is the difference of the two worst runs. The interval is only that
 // value if several runs confirm it, and otherwise extends to zero.
 struct Difference {
-  bool known = false;
-  // True if within the error of the simulator's model: MeasureInfo::blur.
+  bool has_value = false;
+  // True if within the error of the simulator's model:
+  // MeasureInfo::noise_margin.
   bool within_noise = false;
   std::int64_t median = 0;
   bool has_interval = false;
@@ -59,7 +60,7 @@ struct Difference {
 
   // True if the interval excludes zero and the difference exceeds the noise
   // margin.
-  bool clear() const {
+  bool is_significant() const {
     return has_interval && !within_noise && (low > 0 || high < 0);
   }
 };
@@ -69,11 +70,11 @@ Difference DifferenceOf(const ComparedCell& cell, const ComparedCell& base,
 // Chooses among the eligible cells that have one load. Each measure of
 // `comparison.best`, in order, removes the cells that are clearly worse than
 // the best remaining one.
-struct Choice {
+struct DesignChoice {
   std::vector<std::size_t> cells;       // several if they tie
   std::optional<Measure> decided_by{};  // the last measure that removed a cell
 };
-Choice Choose(const Comparison& comparison, Slice load);
+DesignChoice ChooseDesign(const Comparison& comparison, Slice load);
 
 // The run that shows most clearly what is wrong with the cell. Ranks by: a
 // defect, a dead cluster, lost writes, violated guarantees, write outage.

@@ -38,7 +38,7 @@ ComparisonEntry GuaranteeEntry(const ComparedCell& cell,
        {std::pair(GuaranteeState::kViolated, Sign::kFailed),
         std::pair(GuaranteeState::kUndecided, Sign::kUndecided),
         std::pair(GuaranteeState::kHolds, Sign::kHeld)}) {
-    if (const std::size_t runs = RunsWith(cell, guarantee, state)) {
+    if (const std::size_t runs = CountRunsInState(cell, guarantee, state)) {
       return RunCountEntry(sign, runs, cell);
     }
   }
@@ -47,10 +47,10 @@ ComparisonEntry GuaranteeEntry(const ComparedCell& cell,
 
 ComparisonEntry ExpectationsEntry(const ComparedCell& cell) {
   const ComparisonEntry missed = CheckEntry(cell, [](const ComparedRun& run) {
-    return !run.unmet_expectation.empty() && !run.unmeasured;
+    return !run.unmet_expectation.empty() && !run.expectation_unmeasured;
   });
-  const auto unmeasured =
-      std::size_t(std::ranges::count_if(cell.runs, &ComparedRun::unmeasured));
+  const auto unmeasured = std::size_t(
+      std::ranges::count_if(cell.runs, &ComparedRun::expectation_unmeasured));
   if (missed.sign == Sign::kFailed || unmeasured == 0) return missed;
   return RunCountEntry(Sign::kUndecided, unmeasured, cell);
 }
@@ -59,8 +59,8 @@ ComparisonEntry BottleneckEntry(const ComparedCell& cell) {
   const std::optional<Measure> busiest = BottleneckOf(cell);
   if (!busiest) return {.text = "none"};
   return {.text = absl::StrCat(
-              absl::StripSuffix(Info(*busiest).title, " busy"), " ",
-              SummarizeMeasure(cell, *busiest).figure / 10'000, " %")};
+              absl::StripSuffix(GetMeasureInfo(*busiest).title, " busy"), " ",
+              SummarizeMeasure(cell, *busiest).ranking_value / 10'000, " %")};
 }
 
 bool HasSign(const ComparisonRow& row, Sign sign) {
@@ -155,7 +155,7 @@ class ComparisonTableBuilder {
       Add(need.text, [&need](const ComparedCell& cell) -> ComparisonEntry {
         if (!WasTested(cell, need)) return {.text = "not measured"};
         return CheckEntry(cell, [&need](const ComparedRun& run) {
-          return !Meets(run, need);
+          return !MeetsConstraint(run, need);
         });
       }).rank = 0;
     }
@@ -166,16 +166,16 @@ class ComparisonTableBuilder {
     std::vector<std::int64_t> figures;
     for (const ComparedCell& cell : comparison_.cells) {
       const MeasureSummary spread = SummarizeMeasure(cell, measure);
-      if (spread.runs > 0) figures.push_back(spread.figure);
+      if (spread.run_count > 0) figures.push_back(spread.ranking_value);
     }
     return {std::ranges::min(figures), std::ranges::max(figures)};
   }
 
   // 0 if a short table should not have the measure.
   std::int64_t WeightOf(Measure measure) const {
-    const MeasureInfo& info = Info(measure);
+    const MeasureInfo& info = GetMeasureInfo(measure);
     const auto [low, high] = RangeOf(measure);
-    switch (info.shown) {
+    switch (info.visibility) {
       case RowVisibility::kAlways:
         return kFixedWeight + 1;
       case RowVisibility::kIfNonZero:
@@ -192,15 +192,15 @@ class ComparisonTableBuilder {
   }
 
   void AddMeasure(Measure measure) {
-    const MeasureInfo& info = Info(measure);
+    const MeasureInfo& info = GetMeasureInfo(measure);
     const bool of_worst = info.worst && comparison_.cells[0].runs.size() > 1;
-    ComparisonRow& row =
-        Add(absl::StrCat(info.title, of_worst ? " (worst)" : ""),
-            [&](const ComparedCell& cell) {
-              return ComparisonEntry{
-                  .text = ValueText(info.unit,
-                                    SummarizeMeasure(cell, measure).figure)};
-            });
+    ComparisonRow& row = Add(
+        absl::StrCat(info.title, of_worst ? " (worst)" : ""),
+        [&](const ComparedCell& cell) {
+          return ComparisonEntry{
+              .text = ValueText(info.unit,
+                                SummarizeMeasure(cell, measure).ranking_value)};
+        });
     row.measure = measure;
     const bool named = absl::c_linear_search(comparison_.best, measure) ||
                        HasUserConstraint([measure](const Constraint& need) {
@@ -226,8 +226,8 @@ class ComparisonTableBuilder {
 }  // namespace
 
 std::string TextOf(const ComparisonEntry& entry, const Style& style) {
-  const Slice signs[] = {"", style.Sign("\u2713", "yes"),
-                         style.Sign("\u2717", "x"), "?"};
+  const Slice signs[] = {"", style.UnicodeOrAscii("\u2713", "yes"),
+                         style.UnicodeOrAscii("\u2717", "x"), "?"};
   const Slice sign = signs[std::size_t(entry.sign)];
   return absl::StrCat(sign, sign.empty() || entry.text.empty() ? "" : " ",
                       entry.text);
@@ -253,7 +253,7 @@ std::vector<Measure> MeasuresShown(const Comparison& comparison) {
   for (std::size_t i = 0; i < kMeasureCount; ++i) {
     const bool any =
         absl::c_any_of(comparison.cells, [i](const ComparedCell& cell) {
-          return SummarizeMeasure(cell, Measure(i)).runs > 0;
+          return SummarizeMeasure(cell, Measure(i)).run_count > 0;
         });
     if (any) shown.push_back(Measure(i));
   }

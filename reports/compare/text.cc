@@ -243,8 +243,8 @@ class TextPage {
       std::vector<std::string> parts;
       for (const Measure m : MeasuresShown(comparison_)) {
         const Difference d = DifferenceOf(cell, base, m);
-        if (!d.clear()) continue;
-        const MeasureInfo& info = Info(m);
+        if (!d.is_significant()) continue;
+        const MeasureInfo& info = GetMeasureInfo(m);
         parts.push_back(absl::StrCat(
             PadRight(info.title, 27),
             PadLeft(DifferenceText(info, d.median), 9), " (",

@@ -34,7 +34,8 @@ double Combinations(std::uint32_t n, std::uint32_t k) {
 // down.
 double UnavailableFraction(const FailureRates& rates, std::uint32_t nodes,
                            std::uint32_t tolerated_failures) {
-  const double load = rates.failures * rates.repair_hours / kHoursPerYear;
+  const double load =
+      rates.failures_per_year * rates.repair_hours / kHoursPerYear;
   const double down = load / (1 + load);
   double share = 0;
   for (std::uint32_t k = tolerated_failures + 1; k <= nodes; ++k) {
@@ -47,8 +48,9 @@ double UnavailableFraction(const FailureRates& rates, std::uint32_t nodes,
 // Data is lost if one of these disks fails, and all the others fail before the
 // first one is rebuilt.
 double LossRateOfCopyset(const FailureRates& rates, std::uint32_t disks) {
-  return disks * rates.disks *
-         Power(rates.disks * rates.rebuild_hours / kHoursPerYear, disks - 1);
+  return disks * rates.disk_losses_per_year *
+         Power(rates.disk_losses_per_year * rates.rebuild_hours / kHoursPerYear,
+               disks - 1);
 }
 
 // Two significant digits: "64", "68,000".
@@ -59,7 +61,7 @@ std::string YearsText(double years) {
   return CountText(std::uint64_t(std::llround(years / double(unit))) * unit);
 }
 
-std::string TimeOf(double seconds) {
+std::string SecondsText(double seconds) {
   if (seconds < 120) return absl::StrFormat("%.1f s", seconds);
   if (seconds < 7'200) return absl::StrFormat("%.0f min", seconds / 60);
   return absl::StrFormat("%.1f h", seconds / 3'600);
@@ -82,9 +84,9 @@ std::string ParseRates(Slice text, FailureRates* rates) {
     double* value;
     bool found = false;
   };
-  RateField parts[] = {{"failures", "", &rates->failures},
+  RateField parts[] = {{"failures", "", &rates->failures_per_year},
                        {"repair", "h", &rates->repair_hours},
-                       {"disks", "", &rates->disks},
+                       {"disks", "", &rates->disk_losses_per_year},
                        {"rebuild", "h", &rates->rebuild_hours}};
   constexpr char kExample[] =
       "use the form failures=4,repair=1h,disks=1.57%,rebuild=6h, with times in "
@@ -120,7 +122,7 @@ std::string ParseRates(Slice text, FailureRates* rates) {
 YearlyEstimate EstimateYear(const FailureRates& rates,
                             const SingleFailureImpact& one) {
   YearlyEstimate year;
-  const double failures = rates.failures * one.nodes;
+  const double failures = rates.failures_per_year * one.nodes;
   year.failover_seconds = failures * one.outage_seconds;
   const std::uint32_t size = one.groups > 1 ? one.group_size : one.nodes;
   const double down = std::min(
@@ -129,14 +131,14 @@ YearlyEstimate EstimateYear(const FailureRates& rates,
   year.outage_seconds = year.failover_seconds + kSecondsPerYear * down;
   year.lost_writes = failures * one.lost_writes;
   const auto losses = [&](std::uint32_t copies) {
-    const std::uint32_t empty = one.witness ? 1 : 0;
+    const std::uint32_t empty = one.has_witness ? 1 : 0;
     return LossRateOfCopyset(rates, copies) *
            std::min(
                Combinations(one.nodes - (one.groups > 1 ? 0 : empty), copies),
                one.groups * Combinations(size - empty, copies));
   };
-  year.disk_losses = losses(one.copies + (one.witness ? 1 : 0));
-  if (one.witness && one.tolerated_failures > 0) {
+  year.disk_losses = losses(one.copies + (one.has_witness ? 1 : 0));
+  if (one.has_witness && one.tolerated_failures > 0) {
     year.disk_losses +=
         one.groups *
         UnavailableFraction(rates, size - 1, one.tolerated_failures - 1) *
@@ -147,9 +149,10 @@ YearlyEstimate EstimateYear(const FailureRates& rates,
 
 std::string YearText(const YearlyEstimate& year) {
   return absl::StrCat(
-      AvailabilityText(year.outage_seconds), " (", TimeOf(year.outage_seconds),
-      " of write downtime per year, ", TimeOf(year.failover_seconds),
-      " from failovers); ", absl::StrFormat("%.3g", year.lost_writes),
+      AvailabilityText(year.outage_seconds), " (",
+      SecondsText(year.outage_seconds), " of write downtime per year, ",
+      SecondsText(year.failover_seconds), " from failovers); ",
+      absl::StrFormat("%.3g", year.lost_writes),
       " acknowledged writes lost in failovers; data loss from disk failures ",
       year.disk_losses <= 0
           ? "not expected"

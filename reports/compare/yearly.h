@@ -35,10 +35,10 @@
 namespace wringer::reports {
 
 struct FailureRates {
-  double failures = 0;       // failures of one node per year
-  double repair_hours = 0;   // until the node is back
-  double disks = 0;          // lost disks of one node, in a year
-  double rebuild_hours = 0;  // until a new disk has all data
+  double failures_per_year = 0;     // failures of one node per year
+  double repair_hours = 0;          // until the node is back
+  double disk_losses_per_year = 0;  // lost disks of one node, in a year
+  double rebuild_hours = 0;         // until a new disk has all data
 };
 
 // Parses a text such as "failures=4,repair=1h,disks=1.57%,rebuild=6h". All four
@@ -52,10 +52,11 @@ struct SingleFailureImpact {
   std::uint32_t nodes = 1;
   std::uint32_t groups = 1;
   std::uint32_t group_size = 1;  // nodes of a group, if there are several
-  std::uint32_t tolerated_failures =
-      0;                     // nodes that may fail without an outage
+  // Nodes that may fail without an outage.
+  std::uint32_t tolerated_failures = 0;
   std::uint32_t copies = 1;  // copies of a write when it is acknowledged
-  bool witness = false;  // one of the nodes has no data; `copies` is the least
+  // One of the nodes has no data; `copies` is the least.
+  bool has_witness = false;
   double outage_seconds = 0;  // mean over the runs
   double lost_writes = 0;     // mean over the runs
 };

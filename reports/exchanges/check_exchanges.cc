@@ -19,7 +19,7 @@ namespace {
 // A log line with this marker states a fact: "wringer-agree NAME = VALUE". All
 // statements of one name must have the same value.
 constexpr Slice kAgreeMarker = "wringer-agree ";
-constexpr std::int64_t kJustBeforeNs = 1'000'000;
+constexpr std::int64_t kRecentLogLineNs = 1'000'000;
 
 // Returns the call that a well-formed response of another operation answers,
 // such as a `write_ok` for a `read`. Otherwise returns null.
@@ -50,7 +50,7 @@ CheckResult CheckProtocol(const History& history) {
     FindingBuilder(&history,
                    {.kind = "no-init",
                     .title = message.to + " does not respond at startup"})
-        .Mark(error.message)
+        .MarkCall(error.message)
         .AddSentence(message.to, " received ", Excerpt(message.text), ", and ",
                      error.problem, ".")
         .AddSentence(
@@ -67,8 +67,8 @@ CheckResult CheckProtocol(const History& history) {
     FindingBuilder(&history, {.kind = "wrong-response",
                               .title = message.from +
                                        " sent the result of another request"})
-        .Mark(call->request_message.value_or(error.message))
-        .Mark(error.message)
+        .MarkCall(call->request_message.value_or(error.message))
+        .MarkCall(error.message)
         .AddSentence(message.to, " sent ", Excerpt(call->request), ".")
         .AddSentence(message.from, " responded with ", Excerpt(message.text),
                      ", which belongs to another kind of request.")
@@ -89,7 +89,7 @@ CheckResult CheckProtocol(const History& history) {
   FindingBuilder(&history,
                  {.kind = "malformed-message",
                   .title = message.from + " wrote a malformed message"})
-      .Mark(error.message)
+      .MarkCall(error.message)
       .AddSentence(message.from, " wrote this line to stdout:", line,
                    error.line.size() > kBytesShown ? " ..." : "")
       .AddSentence("Error: ", error.problem, ".")
@@ -107,7 +107,7 @@ std::string StatementText(const History& history, MessageIndex index,
       absl::StrCat("At ", TimestampText(message.ns), " ", message.from,
                    " stated that ", Excerpt(name), " is ", Excerpt(value), ".");
   while (index-- > 0 && message.ns - history.message_log().messages[index].ns <
-                            kJustBeforeNs) {
+                            kRecentLogLineNs) {
     const Message& line = history.message_log().messages[index];
     if (line.to.empty() && line.from == message.from &&
         !absl::StrContains(line.text, "wringer-")) {
@@ -136,8 +136,8 @@ CheckResult CheckAgreement(const History& history) {
     FindingBuilder(&history,
                    {.kind = "disagreement",
                     .title = Excerpt(name) + " has conflicting values"})
-        .Mark(first)
-        .Mark(i)
+        .MarkCall(first)
+        .MarkCall(i)
         .AddSentence(StatementText(history, first, name, old))
         .AddSentence(StatementText(history, i, name, value))
         .FinishWithRule(
@@ -145,8 +145,9 @@ CheckResult CheckAgreement(const History& history) {
             &result);
   }
   if (result.holds()) {
-    result.summary = absl::StrCat(CountOf(facts.size(), "fact"), ", ",
-                                  CountOf(result.coverage, "statement"));
+    result.summary =
+        absl::StrCat(PluralizedCount(facts.size(), "fact"), ", ",
+                     PluralizedCount(result.coverage, "statement"));
   }
   return result;
 }
@@ -229,7 +230,7 @@ std::int64_t Percentile(const std::vector<std::int64_t>& sorted,
   return sorted[std::min(sorted.size() - 1, sorted.size() * percent / 100)];
 }
 
-std::string SpreadText(const std::vector<std::int64_t>& sorted) {
+std::string PercentilesText(const std::vector<std::int64_t>& sorted) {
   return absl::StrCat("median ", DurationText(Percentile(sorted, 50)), ", p99 ",
                       DurationText(Percentile(sorted, 99)), ", max ",
                       DurationText(sorted.back()));
@@ -242,8 +243,8 @@ std::string RatioText(std::uint64_t count, std::uint64_t per) {
 }
 
 // Adds a check for each limit. REQUIRES: the load had calls.
-void AddLimits(const History& history, const LoadMeasures& measures,
-               std::vector<CheckResult>* checks) {
+void AddLimitChecks(const History& history, const LoadMeasures& measures,
+                    std::vector<CheckResult>* checks) {
   const Requirements& required = history.requirements();
   const auto add = [checks](const char* name, bool kept, Slice measured,
                             Slice limit) {
@@ -251,7 +252,7 @@ void AddLimits(const History& history, const LoadMeasures& measures,
         {.name = name,
          .id = "exercise-limits",
          .status = kept ? CheckStatus::kHolds : CheckStatus::kViolated,
-         .is_limit = true,
+         .is_performance_limit = true,
          .summary = absl::StrCat(measured, "; the limit is ", limit)});
   };
   if (required.min_availability_ppm) {
@@ -281,12 +282,12 @@ void AddLimits(const History& history, const LoadMeasures& measures,
 }
 
 // A protocol error ends the load early, so its figures would mislead.
-bool HasFigures(const History& history) {
+bool HasLoadStatistics(const History& history) {
   const MessageLog& log = history.message_log();
   return !log.messages.empty() && !log.error && !history.exchanges().empty();
 }
 
-std::vector<std::pair<std::string, std::string>> FiguresOf(
+std::vector<std::pair<std::string, std::string>> LoadStatisticsOf(
     const History& history, const LoadMeasures& measures) {
   if (measures.calls == 0) return {};
   const std::uint64_t messages = history.message_log().between_servers;
@@ -296,10 +297,10 @@ std::vector<std::pair<std::string, std::string>> FiguresOf(
                     " per operation (", CountText(messages),
                     " between nodes and services)")}};
   if (!measures.latencies.empty()) {
-    figures.emplace_back("latency", SpreadText(measures.latencies));
+    figures.emplace_back("latency", PercentilesText(measures.latencies));
   }
   if (!measures.stable.empty()) {
-    figures.emplace_back("stable latency", SpreadText(measures.stable));
+    figures.emplace_back("stable latency", PercentilesText(measures.stable));
   }
   return figures;
 }
@@ -326,19 +327,19 @@ std::vector<CheckResult> CheckExchanges(const History& history) {
     const CallsOfType calls(&history, DataType(type));
     if (!calls.empty()) AddDataTypeChecks(calls, &checks);
   }
-  if (!HasFigures(history)) return checks;
+  if (!HasLoadStatistics(history)) return checks;
   const LoadMeasures measures = MeasureLoad(history);
-  for (const auto& [name, text] : FiguresOf(history, measures)) {
+  for (const auto& [name, text] : LoadStatisticsOf(history, measures)) {
     checks.back().notes.push_back(absl::StrCat(name, ": ", text));
   }
-  if (measures.calls > 0) AddLimits(history, measures, &checks);
+  if (measures.calls > 0) AddLimitChecks(history, measures, &checks);
   return checks;
 }
 
-std::vector<std::pair<std::string, std::string>> ExchangeFigures(
+std::vector<std::pair<std::string, std::string>> ExchangeStatistics(
     const History& history) {
-  if (!HasFigures(history)) return {};
-  return FiguresOf(history, MeasureLoad(history));
+  if (!HasLoadStatistics(history)) return {};
+  return LoadStatisticsOf(history, MeasureLoad(history));
 }
 
 }  // namespace wringer::reports

@@ -25,7 +25,7 @@ std::vector<CheckResult> CheckExchanges(const History& history);
 
 // Messages per operation and latencies, as names and texts. Empty unless the
 // history has messages and a load.
-std::vector<std::pair<std::string, std::string>> ExchangeFigures(
+std::vector<std::pair<std::string, std::string>> ExchangeStatistics(
     const History& history);
 
 }  // namespace wringer::reports

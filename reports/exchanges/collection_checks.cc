@@ -27,7 +27,7 @@ CollectionCall ToCollectionCall(const Exchange& exchange) {
                       .outcome = exchange.outcome,
                       .call = exchange.call_seq,
                       .ret = exchange.return_seq,
-                      .final = exchange.phase == Phase::kFinal};
+                      .is_final = exchange.phase == Phase::kFinal};
   if (!adds && !call.ok()) return call;
   const bool broadcast = exchange.type == DataType::kBroadcast;
   const bool counter = exchange.type == DataType::kCounter;
@@ -44,7 +44,7 @@ CollectionCall ToCollectionCall(const Exchange& exchange) {
     }
   } else if (IntegerOf(value)) {
     call.elements = {CanonicalText(value)};
-    call.final &= adds;  // the queue may have more
+    call.is_final &= adds;  // the queue may have more
   }
   return call;
 }
@@ -67,7 +67,7 @@ SetAnalysis AnalyzeSetCalls(const CallsOfType& calls) {
   SetOptions options{.converged = true};
   // The length of the recovery phase must not change the latencies.
   for (const Exchange& call : calls) {
-    options.timed.push_back(call.phase != Phase::kRecovery);
+    options.is_timed_call.push_back(call.phase != Phase::kRecovery);
   }
   return AnalyzeSet(ToCollectionCalls(calls), options);
 }
@@ -188,10 +188,10 @@ void AddQueueLoss(const CallsOfType& calls, const QueueAnalysis& facts,
   StartFinding(calls, "lost-ack",
                "an acknowledged element is missing from the queue")
       .DescribeCall(calls[facts.anomalies.back().add])
-      .DescribeCall(calls[facts.drained])
+      .DescribeCall(calls[facts.last_final_call])
       .AddSentence(
-          CountOf(facts.missing, "acknowledged element"),
-          facts.missing == 1 ? " was" : " were", " never dequeued",
+          PluralizedCount(facts.missing_count, "acknowledged element"),
+          facts.missing_count == 1 ? " was" : " were", " never dequeued",
           facts.unknown_dequeues == 0
               ? "."
               : absl::StrCat(
@@ -206,7 +206,7 @@ CheckResult CheckSet(const CallsOfType& calls,
                      std::vector<std::int64_t>* stable_latencies_ns) {
   CheckResult result{.name = "final sets", .id = "workload"};
   const SetAnalysis facts = AnalyzeSetCalls(calls);
-  for (const auto& [add, evidence, last_absent] : facts.present) {
+  for (const auto& [add, evidence, last_absent] : facts.present_elements) {
     result.coverage += calls[add].phase != Phase::kFinal;
     if (calls[add].phase != Phase::kLoad) continue;
     const std::int64_t absent =
@@ -224,8 +224,8 @@ CheckResult CheckSet(const CallsOfType& calls,
     return call.ReadsOnly() && call.ok() && call.phase == Phase::kFinal;
   });
   result.summary =
-      absl::StrCat(CountOf(result.coverage, "value"), ", ",
-                   CountOf(std::uint64_t(final_reads), "final read"));
+      absl::StrCat(PluralizedCount(result.coverage, "value"), ", ",
+                   PluralizedCount(std::uint64_t(final_reads), "final read"));
   if (final_reads == 0 || result.coverage == 0) {
     NoteMissingFinalRead(calls, "no final read followed an add", &result);
   }
@@ -267,7 +267,8 @@ CheckResult CheckCounter(const CallsOfType& calls) {
     for (std::size_t i = 0; i < adds.size() && i < kAddsShown; ++i) {
       proof.DescribeCall(*adds[i]);
     }
-    proof.AddSentence("In total, ", CountOf(adds.size(), "acknowledged add"),
+    proof.AddSentence("In total, ",
+                      PluralizedCount(adds.size(), "acknowledged add"),
                       " changed the counter by ", sure, ".");
     if (low < high) {
       proof.AddSentence(
@@ -283,8 +284,8 @@ CheckResult CheckCounter(const CallsOfType& calls) {
   }
   if (result.holds()) CheckEarlyReads(calls, &result);
   if (!result.holds()) return result;
-  result.summary = absl::StrCat(CountOf(adds.size(), "add"), ", ",
-                                CountOf(result.coverage, "final read"));
+  result.summary = absl::StrCat(PluralizedCount(adds.size(), "add"), ", ",
+                                PluralizedCount(result.coverage, "final read"));
   if (adds.empty() || result.coverage == 0) {
     NoteMissingFinalRead(calls, "no final read followed an add", &result);
   }
@@ -308,7 +309,7 @@ CheckResult CheckFreshReads(const CallsOfType& calls) {
     result.coverage += added && call.ok() && call.ReadsOnly();
   }
   if (!result.holds()) return result;
-  result.summary = CountOf(result.coverage, "read");
+  result.summary = PluralizedCount(result.coverage, "read");
   if (result.coverage == 0) SetUntested("no read followed an add", &result);
   return result;
 }
@@ -321,19 +322,20 @@ CheckResult CheckQueue(const CallsOfType& calls) {
     duplicates += anomaly.kind == AnomalyKind::kDuplicate;
     AddQueueFinding(calls, anomaly, &result);
   }
-  if (facts.missing > facts.unknown_dequeues) {
+  if (facts.missing_count > facts.unknown_dequeues) {
     AddQueueLoss(calls, facts, &result);
   }
-  result.coverage = facts.dequeued - duplicates;
+  result.coverage = facts.dequeued_count - duplicates;
   if (!result.holds()) return result;
   result.summary = absl::StrCat(
-      CountOf(result.coverage, "element"), " dequeued",
-      duplicates == 0 ? "" : ", " + CountOf(duplicates, "duplicate"),
-      facts.missing == 0 ? ""
-                         : absl::StrCat("; dequeues with an unknown outcome "
-                                        "may have removed the other ",
-                                        facts.missing));
-  if (facts.drained == kNoCall) {
+      PluralizedCount(result.coverage, "element"), " dequeued",
+      duplicates == 0 ? "" : ", " + PluralizedCount(duplicates, "duplicate"),
+      facts.missing_count == 0
+          ? ""
+          : absl::StrCat("; dequeues with an unknown outcome "
+                         "may have removed the other ",
+                         facts.missing_count));
+  if (facts.last_final_call == kNoCall) {
     NoteMissingFinalRead(calls, "the queue was never drained", &result);
   } else if (result.coverage == 0) {
     SetUntested("nothing was dequeued", &result);

@@ -84,19 +84,21 @@ class FindingTranslator {
     std::vector<std::uint32_t> lines = std::exchange(finding.lines, {});
     const auto ops = std::exchange(finding.ops, {});
     std::vector<std::string> sentences = std::exchange(finding.explanation, {});
-    finding.proof_op = finding.victim_op = kNoOp;
+    finding.proof_op = finding.missed_write = kNoOp;
     finding.at_ns = 0;
     finding.key = 0;
     const std::string key = std::exchange(finding.key_text, "");
     if (finding.title.empty())
       finding.title = "no valid order of operations exists";
     if (!key.empty()) finding.title += " (key " + key + ")";
-    for (auto& row : finding.picture.rows) row.about = Sentence(row.about);
+    for (auto& row : finding.diagram.rows)
+      row.description = Sentence(row.description);
     FindingBuilder proof(&calls_.history(), std::move(finding));
-    for (const std::uint32_t line : lines) proof.Mark(*lines_[line - 1].call);
+    for (const std::uint32_t line : lines)
+      proof.MarkCall(*lines_[line - 1].call);
     for (std::size_t i = 0; i < ops.size(); ++i) {
       const Exchange& call = *lines_[registers->ops[ops[i]].call_line - 1].call;
-      i + kCallsShown < ops.size() ? proof.Mark(call)
+      i + kCallsShown < ops.size() ? proof.MarkCall(call)
                                    : proof.DescribeCall(call);
     }
     const std::string last = std::move(sentences.back());
@@ -188,7 +190,7 @@ bool WritesAreNeverRead(const CallsOfType& calls) {
 
 CheckResult CheckRegisters(const CallsOfType& calls) {
   const auto history =
-      ImportJepsenJson(JepsenHistory(calls), {.initial = "null",
+      ImportJepsenJson(JepsenHistory(calls), {.initial_value = "null",
                                               .nil_read_is_absent = true,
                                               .order = EventOrder::kLines});
   if (!history.ok())
@@ -202,7 +204,7 @@ CheckResult CheckRegisters(const CallsOfType& calls) {
 CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
   const bool lists = calls.type() == DataType::kListTxns;
   TxnImportOptions options{.order = EventOrder::kLines};
-  if (!lists) options.initial = "null";
+  if (!lists) options.initial_value = "null";
   const auto history =
       ImportTxns(JepsenHistory(calls), EdnDialect::kJson, lists, options);
   if (!history.ok())

@@ -123,8 +123,8 @@ CheckResult CheckLocks(const CallsOfType& calls) {
     refusals += CheckRefusals(calls.history(), attempts, &result);
   }
   if (!result.holds()) return result;
-  result.summary = absl::StrCat(CountOf(result.coverage, "grant"), ", ",
-                                CountOf(refusals, "refusal"));
+  result.summary = absl::StrCat(PluralizedCount(result.coverage, "grant"), ", ",
+                                PluralizedCount(refusals, "refusal"));
   if (unreleased > 0) {
     absl::StrAppend(&result.summary, "; ", unreleased,
                     " not checked (never released)");

@@ -34,7 +34,7 @@ class LogChecker {
     }
     if (!result_.holds()) return std::move(result_);
     result_.summary = absl::StrCat(
-        CountOf(result_.coverage, "message"), " polled",
+        PluralizedCount(result_.coverage, "message"), " polled",
         unseen == 0 ? "" : absl::StrCat(", ", unseen, " never polled"));
     if (result_.coverage == 0) SetUntested("no message was polled", &result_);
     return std::move(result_);

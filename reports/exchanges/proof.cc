@@ -42,7 +42,7 @@ FindingBuilder& FindingBuilder::DescribeCall(const Exchange& call) {
   const std::string sent =
       absl::StrCat("At ", TimestampText(call.call_ns), " c", call.client,
                    " sent ", BodyWithoutIds(RequestOf(call)), " to ", server);
-  Mark(call);
+  MarkCall(call);
   finding_.exchanges.push_back(
       {finding_.explanation.size(), call.client, call.call_ns, call.return_ns});
   if (call.response.empty()) {
@@ -60,15 +60,15 @@ FindingBuilder& FindingBuilder::DescribeCall(const Exchange& call) {
                      TimestampText(call.return_ns), ".");
 }
 
-FindingBuilder& FindingBuilder::Mark(const Exchange& call) {
+FindingBuilder& FindingBuilder::MarkCall(const Exchange& call) {
   MarkTime(call.call_ns);
   if (call.outcome != Outcome::kUnknown) MarkTime(call.return_ns);
-  if (call.request_message) Mark(*call.request_message);
-  if (call.response_message) Mark(*call.response_message);
+  if (call.request_message) MarkCall(*call.request_message);
+  if (call.response_message) MarkCall(*call.response_message);
   return *this;
 }
 
-FindingBuilder& FindingBuilder::Mark(MessageIndex message) {
+FindingBuilder& FindingBuilder::MarkCall(MessageIndex message) {
   finding_.messages.push_back(message);
   MarkTime(history_.message_log().messages[message].ns);
   return *this;

@@ -28,8 +28,8 @@ class FindingBuilder {
   // Marks the call, and says "At 1.204 s c1 sent `read` to n2. n2 returned
   // ...".
   FindingBuilder& DescribeCall(const Exchange& call);
-  FindingBuilder& Mark(const Exchange& call);
-  FindingBuilder& Mark(MessageIndex message);
+  FindingBuilder& MarkCall(const Exchange& call);
+  FindingBuilder& MarkCall(MessageIndex message);
   template <typename... Parts>
   FindingBuilder& AddSentence(const Parts&... parts) {
     finding_.AddSentence(parts...);

@@ -35,7 +35,8 @@ CheckResult CheckEcho(const CallsOfType& calls) {
         .FinishWithRule("a response has the same payload as its request",
                         &result);
   }
-  if (result.holds()) result.summary = CountOf(result.coverage, "payload");
+  if (result.holds())
+    result.summary = PluralizedCount(result.coverage, "payload");
   if (result.coverage == 0) SetUntested("no request succeeded", &result);
   return result;
 }
@@ -57,7 +58,7 @@ CheckResult CheckUniqueIds(const CallsOfType& calls) {
         .DescribeCall(call)
         .FinishWithRule("no two requests get the same ID", &result);
   }
-  if (result.holds()) result.summary = CountOf(result.coverage, "id");
+  if (result.holds()) result.summary = PluralizedCount(result.coverage, "id");
   if (result.coverage < 2)
     SetUntested("fewer than two IDs were generated", &result);
   return result;

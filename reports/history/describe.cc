@@ -18,7 +18,7 @@ std::string Decimal(std::int64_t value, std::int64_t unit, int digits) {
   return absl::StrFormat("%d.%0*d", value / unit, digits, fraction);
 }
 
-std::string SawText(const Operation& op) {
+std::string ObservedVersionText(const Operation& op) {
   constexpr char kNotFound[] = "(not found)";
   if (!op.tag_known) {
     return op.found ? absl::StrCat("value ", absl::Hex(op.observed_digest))
@@ -34,7 +34,7 @@ std::string SawText(const Operation& op) {
 
 }  // namespace
 
-std::string CountOf(std::uint64_t count, Slice noun) {
+std::string PluralizedCount(std::uint64_t count, Slice noun) {
   return absl::StrCat(count, " ", noun, count == 1 ? "" : "s");
 }
 
@@ -79,7 +79,7 @@ std::string ActionText(const History& history, const Operation& op) {
   switch (op.kind) {
     case OpKind::kGet:
       return absl::StrCat("get ", key, answered ? " -> " : "",
-                          answered ? SawText(op) : "");
+                          answered ? ObservedVersionText(op) : "");
     case OpKind::kPut:
       return absl::StrCat("put ", key, " = ", VersionText(op.op_id));
     case OpKind::kDelete:
@@ -91,7 +91,7 @@ std::string ActionText(const History& history, const Operation& op) {
       absl::StrCat("cas ", key, " ", VersionText(op.expected_tag), " => ",
                    VersionText(op.op_id));
   if (!answered || op.cas_succeeded) return text;
-  return absl::StrCat(text, " refused, saw ", SawText(op));
+  return absl::StrCat(text, " refused, saw ", ObservedVersionText(op));
 }
 
 std::string OutcomeText(const History& history, const Operation& op) {

@@ -10,7 +10,7 @@
 namespace wringer::reports {
 
 // "1 key", "3 keys". `noun` forms its plural with an s.
-std::string CountOf(std::uint64_t count, Slice noun);
+std::string PluralizedCount(std::uint64_t count, Slice noun);
 // Returns at most three digits and a unit: "1.8 s", "255 ms", "40.2 us".
 std::string DurationText(std::int64_t ns);
 // A moment of the run, always in seconds to the millisecond: "7.412 s".

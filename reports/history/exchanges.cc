@@ -94,7 +94,7 @@ bool IsDelta(const Json& value) {
   return IntegerOf(value) >= -100 && IntegerOf(value) <= 100;
 }
 
-bool IsSteps(const Json& value) {
+bool IsTxnStepList(const Json& value) {
   return IsList(value) && absl::c_all_of(value.items, [](const Json& step) {
            return IsList(step) && step.items.size() == 3;
          });
@@ -132,8 +132,8 @@ constexpr RequestForm kRequestForms[] = {
     {DataType::kRegister, ExchangeKind::kWrite, "write"},
     {DataType::kRegister, ExchangeKind::kRead, "read"},
     {DataType::kRegister, ExchangeKind::kCas, "cas"},
-    {DataType::kRegisterTxns, ExchangeKind::kTxn, "txn", "txn", IsSteps},
-    {DataType::kListTxns, ExchangeKind::kTxn, "txn", "txn", IsSteps}};
+    {DataType::kRegisterTxns, ExchangeKind::kTxn, "txn", "txn", IsTxnStepList},
+    {DataType::kListTxns, ExchangeKind::kTxn, "txn", "txn", IsTxnStepList}};
 
 }  // namespace
 

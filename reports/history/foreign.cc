@@ -22,10 +22,10 @@ std::string TruncatedValue(Slice text) {
 std::string TxnText(const ForeignHistory& history, const ForeignOp& op) {
   std::string text = "txn";
   for (const MicroOp& micro : op.txn) {
-    absl::StrAppend(&text, micro.write ? " write " : " read ",
+    absl::StrAppend(&text, micro.is_write ? " write " : " read ",
                     TruncatedValue(history.keys.Text(micro.key)));
-    if (micro.write || micro.known) {
-      absl::StrAppend(&text, micro.write ? " = " : " -> ",
+    if (micro.is_write || micro.value_known) {
+      absl::StrAppend(&text, micro.is_write ? " = " : " -> ",
                       TruncatedValue(history.values.Text(micro.value)));
     }
   }
@@ -92,7 +92,7 @@ std::string ForeignOpText(const ForeignHistory& history, const ForeignOp& op) {
   if (op.ret_line != 0) {
     absl::StrAppend(&text, ", response at line ", op.ret_line);
   }
-  absl::StrAppend(&text, op.unknown ? ", outcome unknown)" : ")");
+  absl::StrAppend(&text, op.outcome_unknown ? ", outcome unknown)" : ")");
   return text;
 }
 

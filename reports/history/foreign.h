@@ -58,13 +58,14 @@ enum class ForeignKind : std::uint8_t {
 struct MicroOp {
   std::uint32_t key = 0;
   ValueId value = kNilValue;
-  bool write = false;
-  bool known = true;  // false for a read without a known result
+  bool is_write = false;
+  bool value_known = true;  // false for a read without a known result
 
   bool operator==(const MicroOp&) const = default;
   template <typename H>
   friend H AbslHashValue(H h, const MicroOp& op) {
-    return H::combine(std::move(h), op.key, op.value, op.write, op.known);
+    return H::combine(std::move(h), op.key, op.value, op.is_write,
+                      op.value_known);
   }
 };
 
@@ -72,13 +73,13 @@ struct ForeignOp {
   static constexpr std::uint64_t kNever = ~std::uint64_t{0};
 
   ForeignKind kind = ForeignKind::kRead;
-  bool unknown = false;  // may have taken effect or not; ret is kNever
+  bool outcome_unknown = false;  // may have taken effect or not; ret is kNever
   std::uint32_t key = 0;
   ValueId value = kNilValue;  // read: result; write, append: argument; cas: new
   ValueId expected = kNilValue;  // cas
   std::uint32_t process = 0;     // index into ForeignHistory::processes
-  std::uint64_t call = 0;
-  std::uint64_t ret = kNever;
+  std::uint64_t call_seq = 0;
+  std::uint64_t return_seq = kNever;
   std::int64_t call_ns = -1;  // -1: the file does not say
   std::int64_t ret_ns = -1;
   std::uint32_t call_line = 0;
@@ -106,18 +107,18 @@ struct SkippedOpCounts {
 
 struct ForeignHistory {
   ForeignModel model = ForeignModel::kCasRegister;
-  std::vector<ForeignOp> ops{};     // in the order of their calls
-  std::vector<ForeignOp> failed{};  // the operations that ended in :fail
+  std::vector<ForeignOp> ops{};         // in the order of their calls
+  std::vector<ForeignOp> failed_ops{};  // the operations that ended in :fail
   Interner values;
   Interner keys;
   Interner processes;
-  ValueId initial = kNilValue;  // initial value of every register
-  // True if the caller gave no initial value. `initial` is then the model's
-  // default.
+  ValueId initial_value = kNilValue;  // initial value of every register
+  // True if the caller gave no initial value. `initial_value` is then the
+  // model's default.
   bool initial_assumed = false;
-  SkippedOpCounts left_out{};
+  SkippedOpCounts skipped_ops{};
   std::vector<NemesisEvent> nemesis{};  // in order of line
-  RealTimeSource real_time = RealTimeSource::kLines;
+  RealTimeSource real_time_source = RealTimeSource::kLines;
   std::vector<std::string> notes{};  // what the import assumed or left out
 };
 

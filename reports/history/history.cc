@@ -48,7 +48,7 @@ bool Parse(const std::array<const char*, N>& names, Slice text, Enum* out) {
 }
 
 template <typename Call>
-std::size_t Begin(Call call, Moment now, std::vector<Call>* calls) {
+std::size_t BeginCall(Call call, Moment now, std::vector<Call>* calls) {
   call.call_seq = now.seq;
   call.call_ns = now.ns;
   calls->push_back(std::move(call));
@@ -56,7 +56,7 @@ std::size_t Begin(Call call, Moment now, std::vector<Call>* calls) {
 }
 
 template <typename Call>
-void End(Outcome outcome, Moment now, Call* call) {
+void EndCall(Outcome outcome, Moment now, Call* call) {
   call->outcome = outcome;
   call->return_ns = now.ns;
   call->return_seq = outcome == Outcome::kUnknown ? kNeverSeq : now.seq;
@@ -88,11 +88,11 @@ OpIndex History::Call(Operation op, Moment now) {
   op.return_seq = kNeverSeq;
   op.return_ns = kNeverNs;
   op.outcome = Outcome::kUnknown;
-  return static_cast<OpIndex>(Begin(op, now, &ops_));
+  return static_cast<OpIndex>(BeginCall(op, now, &ops_));
 }
 
 void History::Complete(OpIndex index, Outcome outcome, Moment now) {
-  End(outcome, now, &ops_[index]);
+  EndCall(outcome, now, &ops_[index]);
 }
 
 NameId History::InternName(Slice name) {
@@ -123,28 +123,28 @@ const KeyOwners* FinalState::OwnersOf(KeyId key) const {
 }
 
 std::size_t History::CallScan(Scan scan, Moment now) {
-  return Begin(std::move(scan), now, &scans_);
+  return BeginCall(std::move(scan), now, &scans_);
 }
 
 void History::CompleteScan(std::size_t index, Outcome outcome, Moment now) {
-  End(outcome, now, &scans_[index]);
+  EndCall(outcome, now, &scans_[index]);
 }
 
 std::size_t History::CallTxn(Transaction transaction, Moment now) {
-  return Begin(std::move(transaction), now, &transactions_);
+  return BeginCall(std::move(transaction), now, &transactions_);
 }
 
 void History::CompleteTxn(std::size_t index, Outcome outcome, Moment now) {
-  End(outcome, now, &transactions_[index]);
+  EndCall(outcome, now, &transactions_[index]);
 }
 
 std::size_t History::CallExchange(Exchange exchange, Moment now) {
   exchange.outcome = Outcome::kUnknown;
-  return Begin(std::move(exchange), now, &exchanges_);
+  return BeginCall(std::move(exchange), now, &exchanges_);
 }
 
 void History::CompleteExchange(std::size_t index, Outcome outcome, Moment now) {
-  End(outcome, now, &exchanges_[index]);
+  EndCall(outcome, now, &exchanges_[index]);
 }
 
 void History::SetColor(OpIndex put, Slice color) {
@@ -191,7 +191,7 @@ void History::TruncateAt(std::int64_t ns) {
                 [ns](const auto& one) { return one.call_ns >= ns; });
   for (Exchange& exchange : exchanges_) {
     if (exchange.return_ns < ns) continue;
-    End(Outcome::kUnknown, {.ns = kNeverNs}, &exchange);
+    EndCall(Outcome::kUnknown, {.ns = kNeverNs}, &exchange);
     exchange.error = 0;
     exchange.response.clear();
     exchange.response_message.reset();

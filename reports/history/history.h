@@ -93,15 +93,15 @@ struct Moment {
 // The linearizability check verifies this order. Other checks rely on it.
 //
 // Operations took effect in the order of (index, sub). `index` is the index in
-// the replicated log; for a read, it is the last entry that the read saw. `sub`
-// is the position inside that entry, or kAfterAll for reads. A shard can move
-// to another group, which has another log. So the upper bits of `index` hold
-// the epoch of the key's last move.
+// the replicated log; for a read, it is the last entry that the read saw.
+// `index_in_entry` is the position inside that entry, or kEndOfEntry for reads.
+// A shard can move to another group, which has another log. So the upper bits
+// of `index` hold the epoch of the key's last move.
 struct ReportedLogPosition {
-  static constexpr std::uint32_t kAfterAll =
+  static constexpr std::uint32_t kEndOfEntry =
       std::numeric_limits<std::uint32_t>::max();
   std::uint64_t index = 0;  // 0: not reported
-  std::uint32_t sub = 0;
+  std::uint32_t index_in_entry = 0;
   std::uint32_t term = 0;
 
   bool present() const { return index != 0; }
@@ -116,7 +116,7 @@ struct Operation {
   Tag op_id = 0;  // unique in the run, never 0; the tag that it writes
   // Version seen by an answered get or a refused cas: the op_id of the write
   // that made it (a delete's op_id for a tombstone), or kInitialTag.
-  // Meaningless unless Observes().
+  // Meaningless unless ObservesVersion().
   Tag observed_tag = kInitialTag;
   Tag expected_tag = kInitialTag;     // cas only: must match the current tag
   std::uint64_t written_digest = 0;   // put, cas: hash of the new value
@@ -126,7 +126,7 @@ struct Operation {
   std::int64_t call_ns = 0;
   // When the client stopped waiting; kNeverNs if it never did.
   std::int64_t return_ns = kNeverNs;
-  ReportedLogPosition place;
+  ReportedLogPosition log_position;
   std::uint32_t client = 0;
   KeyId key = 0;
   NameId node = 0;   // the node that answered, or was asked last
@@ -157,14 +157,14 @@ struct Operation {
   bool WriteAcknowledged() const { return Writes() && outcome == Outcome::kOk; }
   // True for an answered get or a refused cas. Such an operation saw a version
   // of the key and changed nothing.
-  bool Observes() const {
+  bool ObservesVersion() const {
     return outcome == Outcome::kOk &&
            (kind == OpKind::kGet || (kind == OpKind::kCas && !cas_succeeded));
   }
   // True if it was asked to change the state, and changed nothing: a refused
   // cas, or a deletion that found no value and so is recorded as a get.
   bool WasRefused() const {
-    return Observes() &&
+    return ObservesVersion() &&
            (kind == OpKind::kCas || write_requested != WriteLevel::kNone);
   }
 };
@@ -241,8 +241,10 @@ struct TxnAccess {
   std::uint32_t key = 0;  // KeyId
   bool reads = false;
   bool writes = false;
-  bool expired = false;    // reads: `seen` had expired, so there was no value
-  std::uint64_t seen = 0;  // reads: tag of the version; 0: never written
+  // reads: `observed_tag` had expired, so there was no value.
+  bool expired = false;
+  // reads: tag of the version; 0: never written.
+  std::uint64_t observed_tag = 0;
   // Writes of a committed transaction: the tag of the previous version.
   std::uint64_t replaced = 0;
   std::int64_t number = 0;  // reads: the value, if it is a number

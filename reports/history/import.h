@@ -18,7 +18,7 @@
 //
 // Processes may have any name (in jepsen-log: a number). All are clients except
 // :nemesis, whose events are stored in ForeignHistory::nemesis. Operations that
-// are left out are counted in ForeignHistory::left_out.
+// are left out are counted in ForeignHistory::skipped_ops.
 #ifndef WR_REPORTS_HISTORY_IMPORT_H_
 #define WR_REPORTS_HISTORY_IMPORT_H_
 
@@ -36,7 +36,7 @@ struct ImportOptions {
   ForeignModel model = ForeignModel::kCasRegister;
   // The initial value of every register (or string), in the syntax of the file.
   // If it is not given: nil, or "" for strings.
-  std::optional<std::string> initial{};
+  std::optional<std::string> initial_value{};
   // For jepsen-edn and -json. False: a read that returns nil may have seen any
   // value, as in Knossos (Jepsen's checker). True: it saw that there was no
   // value.

@@ -88,8 +88,9 @@ KeyLocation FindKeyLocation(Slice text, EdnDialect dialect,
 
 // A write may be called with nil, and name its value only in the answer.
 bool IsResponseTo(const MicroOp& call, const MicroOp& answer) {
-  return call.key == answer.key && call.write == answer.write &&
-         (!call.write || call.value == kNilValue || call.value == answer.value);
+  return call.key == answer.key && call.is_write == answer.is_write &&
+         (!call.is_write || call.value == kNilValue ||
+          call.value == answer.value);
 }
 
 class EdnImporter {
@@ -101,9 +102,10 @@ class EdnImporter {
     // The first value stands for "no value" (kNilValue). With strings it is
     // "", because a client may write the string "nil".
     history_.values.Intern(strings ? "" : "nil");
-    history_.initial_assumed = !options.initial.has_value();
-    const std::string initial = options.initial.value_or(strings ? "" : "nil");
-    history_.initial = history_.values.Intern(initial);
+    history_.initial_assumed = !options.initial_value.has_value();
+    const std::string initial =
+        options.initial_value.value_or(strings ? "" : "nil");
+    history_.initial_value = history_.values.Intern(initial);
   }
 
   absl::Status ImportEvent(const Edn& map) {
@@ -116,7 +118,7 @@ class EdnImporter {
       return absl::OkStatus();
     }
     if (IsSetup(map)) {
-      pairing_.LeaveOut(event.f->text);
+      pairing_.NoteSkippedFunction(event.f->text);
       return absl::OkStatus();
     }
     EventType type{};
@@ -194,7 +196,7 @@ class EdnImporter {
     if (type == EventType::kFail) {
       pairing_.Fail(call);
     } else if (type == EventType::kOk && !known) {
-      pairing_.Drop(call, &history_.left_out.nil_reads);
+      pairing_.Drop(call, &history_.skipped_ops.nil_reads);
     } else if (type == EventType::kOk && ResponseHasResult(op->kind)) {
       if (call->key != op->key ||
           !absl::c_equal(call->txn, op->txn, IsResponseTo)) {
@@ -329,16 +331,16 @@ class EdnImporter {
       }
       const std::string& f = item.items[0].text;
       MicroOp micro;
-      micro.write = f == "write" || f == "w";
-      if (!micro.write && f != "read" && f != "r") {
+      micro.is_write = f == "write" || f == "w";
+      if (!micro.is_write && f != "read" && f != "r") {
         return "a micro-operation must be :read or :write";
       }
       micro.key =
           history_.keys.Intern(absl::StrCat(group, Text(item.items[1])));
       micro.value = Value(&item.items[2]);
-      micro.known =
+      micro.value_known =
           !asks && (micro.value != kNilValue || options_.nil_read_is_absent);
-      says_something = says_something || micro.write || micro.known;
+      says_something = says_something || micro.is_write || micro.value_known;
       op->txn.push_back(micro);
     }
     *known = says_something;
@@ -378,10 +380,10 @@ class EdnImporter {
 
 absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
                                             ImportOptions options) {
-  if (options.initial && options.model != ForeignModel::kKv) {
-    const auto initial = InitialValueText(*options.initial, dialect);
+  if (options.initial_value && options.model != ForeignModel::kKv) {
+    const auto initial = InitialValueText(*options.initial_value, dialect);
     if (!initial.ok()) return initial.status();
-    options.initial = *initial;
+    options.initial_value = *initial;
   }
   EdnImporter importer(options, FindKeyLocation(text, dialect, options.model));
   const absl::Status read = ForEachEvent(
@@ -424,7 +426,7 @@ absl::StatusOr<ForeignHistory> ImportJepsenJson(Slice text,
 absl::StatusOr<ForeignHistory> ImportPorcupineKv(
     Slice text, std::optional<std::string> initial, EventOrder order) {
   return ImportJepsenEdn(text, {.model = ForeignModel::kKv,
-                                .initial = std::move(initial),
+                                .initial_value = std::move(initial),
                                 .nil_read_is_absent = true,
                                 .order = order});
 }
@@ -434,7 +436,7 @@ absl::StatusOr<ForeignHistory> ImportForeign(Slice format, Slice text,
   if (format == "jepsen-edn") return ImportJepsenEdn(text, options);
   if (format == "jepsen-json") return ImportJepsenJson(text, options);
   if (format == "jepsen-log") return ImportJepsenLog(text, options);
-  return ImportPorcupineKv(text, options.initial, options.order);
+  return ImportPorcupineKv(text, options.initial_value, options.order);
 }
 
 Slice GuessFormat(Slice text) {

@@ -27,8 +27,9 @@ class LogImporter {
   explicit LogImporter(const ImportOptions& options) {
     history_.model = ForeignModel::kCasRegister;
     history_.values.Intern("nil");
-    history_.initial_assumed = !options.initial.has_value();
-    history_.initial = history_.values.Intern(options.initial.value_or("nil"));
+    history_.initial_assumed = !options.initial_value.has_value();
+    history_.initial_value =
+        history_.values.Intern(options.initial_value.value_or("nil"));
     history_.keys.Intern("");
   }
 

@@ -148,7 +148,7 @@ class Writer {
   // A compare-and-set that was refused is written as a read of the version that
   // it found, because checkers ignore failed operations.
   void WriteFunction(const Operation& op, bool answered) {
-    const bool reads = op.kind == OpKind::kGet || op.Observes();
+    const bool reads = op.kind == OpKind::kGet || op.ObservesVersion();
     const std::string key = Quoted(history_.key_name(op.key));
     absl::StrAppend(&text_, ", :f :",
                     reads                     ? "read"
@@ -178,7 +178,7 @@ class Writer {
     };
     for (const TxnAccess& access : txn.accesses) {
       if (access.reads) {
-        add(":r", access.key, answered ? access.seen : kInitialTag);
+        add(":r", access.key, answered ? access.observed_tag : kInitialTag);
       }
     }
     for (const TxnAccess& access : txn.accesses) {
@@ -201,8 +201,8 @@ class Writer {
   }
 
   const History& history_;
-  bool has_version_tags_ =
-      true;  // every answer has the tag of the version it saw
+  // Every answer has the tag of the version it saw.
+  bool has_version_tags_ = true;
   absl::flat_hash_map<Tag, std::string> written_;
   std::string text_;
   std::uint64_t index_ = 0;
@@ -224,7 +224,7 @@ std::string WriteElleEdn(const History& history) {
   std::map<Tag, std::set<KeyId>> seen;
   for (const Transaction& txn : txns) {
     for (const TxnAccess& access : txn.accesses) {
-      if (access.reads) seen[access.seen].insert(access.key);
+      if (access.reads) seen[access.observed_tag].insert(access.key);
     }
   }
   for (Transaction& txn : txns) {

@@ -7,35 +7,35 @@
 namespace wringer::reports {
 
 JsonWriter& JsonWriter::Open(char open, char close) {
-  Separate();
+  WriteSeparator();
   out_->push_back(open);
-  closers_.push_back(close);
-  first_ = true;
+  closing_brackets_.push_back(close);
+  is_first_value_ = true;
   return *this;
 }
 
 JsonWriter& JsonWriter::End() {
-  if (closers_.empty()) return *this;
-  out_->push_back(closers_.back());
-  closers_.pop_back();
-  first_ = false;
+  if (closing_brackets_.empty()) return *this;
+  out_->push_back(closing_brackets_.back());
+  closing_brackets_.pop_back();
+  is_first_value_ = false;
   return *this;
 }
 
-void JsonWriter::Separate() {
-  if (!first_ && !closers_.empty()) out_->push_back(',');
-  first_ = false;
+void JsonWriter::WriteSeparator() {
+  if (!is_first_value_ && !closing_brackets_.empty()) out_->push_back(',');
+  is_first_value_ = false;
 }
 
 JsonWriter& JsonWriter::Key(Slice name) {
   String(name);
   out_->push_back(':');
-  first_ = true;
+  is_first_value_ = true;
   return *this;
 }
 
 JsonWriter& JsonWriter::String(Slice text) {
-  Separate();
+  WriteSeparator();
   out_->push_back('"');
   while (!text.empty()) {
     const std::size_t length = Utf8Length(text);
@@ -59,37 +59,37 @@ JsonWriter& JsonWriter::String(Slice text) {
 }
 
 JsonWriter& JsonWriter::Int(std::int64_t value) {
-  Separate();
+  WriteSeparator();
   absl::StrAppend(out_, value);
   return *this;
 }
 
 JsonWriter& JsonWriter::Decimal(Slice digits) {
-  Separate();
+  WriteSeparator();
   absl::StrAppend(out_, digits);
   return *this;
 }
 
 JsonWriter& JsonWriter::Uint(std::uint64_t value) {
-  Separate();
+  WriteSeparator();
   absl::StrAppend(out_, value);
   return *this;
 }
 
 JsonWriter& JsonWriter::Bool(bool value) {
-  Separate();
+  WriteSeparator();
   out_->append(value ? "true" : "false");
   return *this;
 }
 
 JsonWriter& JsonWriter::Null() {
-  Separate();
+  WriteSeparator();
   out_->append("null");
   return *this;
 }
 
 JsonWriter& JsonWriter::Hex(std::uint64_t value) {
-  Separate();
+  WriteSeparator();
   absl::StrAppend(out_, "\"", absl::Hex(value, absl::kZeroPad16), "\"");
   return *this;
 }

@@ -70,11 +70,11 @@ class JsonWriter {
 
  private:
   JsonWriter& Open(char open, char close);
-  void Separate();
+  void WriteSeparator();
 
   std::string* out_;
-  std::vector<char> closers_;
-  bool first_ = true;  // true if the next value needs no comma
+  std::vector<char> closing_brackets_;
+  bool is_first_value_ = true;  // true if the next value needs no comma
 };
 
 }  // namespace wringer::reports

@@ -312,7 +312,7 @@ class Reader {
       access.key = Key(key);
       if (!keys.insert(access.key).second) key->Fail("duplicate key");
       access.reads = key->Optional("saw") != nullptr;
-      if (access.reads) access.seen = key->Uint("saw", kAny64);
+      if (access.reads) access.observed_tag = key->Uint("saw", kAny64);
       access.expired = key->Bool("expired", false, false);
       access.number = key->Ns("number", false, 0);
       access.writes = key->Optional("replaced") != nullptr;
@@ -509,17 +509,17 @@ class Reader {
     const Json* place = fields->Optional("witness");
     if (place == nullptr) return;
     std::uint64_t term = 0;
-    std::uint64_t sub = ReportedLogPosition::kAfterAll;
+    std::uint64_t sub = ReportedLogPosition::kEndOfEntry;
     const std::vector<Json>& items = place->items;
     const bool sized = place->type == Json::Type::kArray &&
                        (items.size() == 2 || items.size() == 3);
     if (!sized || !items[0].GetUint(&term) || term > kMaxUint32 ||
-        !items[1].GetUint(&op->place.index) ||
+        !items[1].GetUint(&op->log_position.index) ||
         (items.size() == 3 && (!items[2].GetUint(&sub) || sub > kMaxUint32))) {
       fields->FailWrongType("witness", "[term, index] or [term, index, sub]");
     }
-    op->place.term = static_cast<std::uint32_t>(term);
-    op->place.sub = static_cast<std::uint32_t>(sub);
+    op->log_position.term = static_cast<std::uint32_t>(term);
+    op->log_position.index_in_entry = static_cast<std::uint32_t>(sub);
   }
 
   static bool ReadLevels(const Json& level, Operation* op) {

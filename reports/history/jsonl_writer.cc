@@ -124,11 +124,11 @@ class LineWriter {
                   WriteLevelName(op.write_requested, op.copies_requested),
                   WriteLevelName(op.write_delivered, op.copies_delivered));
     }
-    if (op.place.present()) {
-      json_.Key("witness").Array().Uint(op.place.term);
-      json_.Uint(op.place.index);
-      if (op.place.sub != ReportedLogPosition::kAfterAll)
-        json_.Uint(op.place.sub);
+    if (op.log_position.present()) {
+      json_.Key("witness").Array().Uint(op.log_position.term);
+      json_.Uint(op.log_position.index);
+      if (op.log_position.index_in_entry != ReportedLogPosition::kEndOfEntry)
+        json_.Uint(op.log_position.index_in_entry);
       json_.End();
     }
     if (op.attempts != 1) json_.Field("attempts", std::uint64_t{op.attempts});
@@ -167,7 +167,7 @@ class LineWriter {
     for (const TxnAccess& access : txn.accesses) {
       json_.Object();
       KeyField(access.key);
-      if (access.reads) json_.Field("saw", access.seen);
+      if (access.reads) json_.Field("saw", access.observed_tag);
       if (access.expired) json_.Field("expired", true);
       if (access.number != 0) json_.Field("number", access.number);
       if (access.writes) json_.Field("replaced", access.replaced);

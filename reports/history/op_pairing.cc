@@ -15,11 +15,11 @@ namespace {
 
 // True for an operation of unknown outcome that cannot have changed anything.
 bool IsUnknownReadOnly(const ForeignOp& op) {
-  if (!op.unknown) return false;
+  if (!op.outcome_unknown) return false;
   if (op.kind == ForeignKind::kRead) return true;
   if (op.kind != ForeignKind::kTxn) return false;
   for (const MicroOp& micro : op.txn) {
-    if (micro.write) return false;
+    if (micro.is_write) return false;
   }
   return true;
 }
@@ -101,8 +101,8 @@ absl::StatusOr<PairedEvent> EventPairing::Add(EventType type, Slice process,
                                               Slice f, const Edn* time,
                                               std::uint32_t line) {
   const std::uint32_t id = processes_->Intern(process);
-  if (id >= open_.size()) open_.resize(id + 1);
-  OpenOperation& open = open_[id];
+  if (id >= open_op_by_process_.size()) open_op_by_process_.resize(id + 1);
+  OpenOperation& open = open_op_by_process_[id];
   const bool call = type == EventType::kInvoke;
   const bool first = open.line == 0;
   const auto error = [&](const auto&... what) {
@@ -115,28 +115,30 @@ absl::StatusOr<PairedEvent> EventPairing::Add(EventType type, Slice process,
     return error(" invokes an operation while its call at line ", open.line,
                  " is still pending");
   }
-  if (!call && first && needs_call_) {
+  if (!call && first && requires_invoke_) {
     return error(
         " has a completion without an invocation; every operation requires an "
         ":invoke event");
   }
-  if (!first && f != open.f && !f.empty() && !open.f.empty()) {
+  if (!first && f != open.function_name && !f.empty() &&
+      !open.function_name.empty()) {
     return error(" completes with a different :f than its call at line ",
                  open.line);
   }
-  if (first) open = {.line = line, .op = ops_++, .f = std::string(f)};
+  if (first)
+    open = {.line = line, .op = op_count_++, .function_name = std::string(f)};
   if (!call) open.line = 0;
-  without_call_ += !call && first;
+  ops_without_invoke_ += !call && first;
   events_.push_back({type, id, line, TimeOf(time)});
   if (events_.back().time && OrdersOperations(type)) {
-    CompareTime(call, *events_.back().time, line);
+    CheckTimeOrder(call, *events_.back().time, line);
   }
   return PairedEvent{type, line, id, events_.size(), open.op, first};
 }
 
 // Only the order of a call and a return matters, not that of two calls or of
 // two returns.
-void EventPairing::CompareTime(bool call, double now, std::uint32_t line) {
+void EventPairing::CheckTimeOrder(bool call, double now, std::uint32_t line) {
   LatestTime& same = call ? latest_call_ : latest_return_;
   const LatestTime& other = call ? latest_return_ : latest_call_;
   if (same.line == 0 || now > same.time) same = {line, now};
@@ -154,7 +156,7 @@ absl::Status EventPairing::AddAll(
     const Edn* const f = event.Find("f");
     if (IsNemesis(process)) return absl::OkStatus();
     if (f != nullptr && leave_out(event)) {
-      LeaveOut(f->text);
+      NoteSkippedFunction(f->text);
       return absl::OkStatus();
     }
     EventType type{};
@@ -171,7 +173,8 @@ absl::Status EventPairing::AddAll(
 
 absl::StatusOr<std::vector<double>> EventPairing::Times() const {
   std::vector<double> times;
-  std::vector<std::optional<double>> last(open_.size());  // by process
+  std::vector<std::optional<double>> last(
+      open_op_by_process_.size());  // by process
   for (const Event& event : events_) {
     std::optional<double>& before = last[event.process];
     if (OrdersOperations(event.type)) {
@@ -193,8 +196,8 @@ absl::StatusOr<std::vector<double>> EventPairing::Times() const {
 }
 
 std::vector<double> EventPairing::RelativeProgress() const {
-  std::vector<double> all(open_.size());
-  std::vector<double> done(open_.size());
+  std::vector<double> all(open_op_by_process_.size());
+  std::vector<double> done(open_op_by_process_.size());
   for (const Event& event : events_) ++all[event.process];
   std::vector<double> shares;
   for (const Event& event : events_) {
@@ -208,7 +211,7 @@ std::vector<double> EventPairing::RelativeProgress() const {
 // after each :info.
 bool EventPairing::ListedByProcess() const {
   constexpr std::size_t kLongRun = 16;  // events
-  std::vector<std::size_t> counts(open_.size());
+  std::vector<std::size_t> counts(open_op_by_process_.size());
   std::size_t long_runs = 0;
   bool only_after_info = true;
   for (std::size_t i = 0; i < events_.size(); ++i) {
@@ -243,7 +246,7 @@ absl::StatusOr<EventOrdering> EventPairing::Finish(EventOrder order) const {
   if (order == EventOrder::kTime || (choose && !contradiction_.empty())) {
     const absl::StatusOr<std::vector<double>> times = Times();
     if (!times.ok()) return times.status();
-    ordering.real_time = RealTimeSource::kTimes;
+    ordering.real_time_source = RealTimeSource::kTimes;
     ordering.positions = Positions(*times);
     if (choose) {
       notes.push_back(absl::StrCat(
@@ -252,22 +255,22 @@ absl::StatusOr<EventOrdering> EventPairing::Finish(EventOrder order) const {
           "clients differ and the lines are in order, pass --sort-by lines"));
     }
   } else if (choose && ListedByProcess()) {
-    ordering.real_time = RealTimeSource::kUnknown;
+    ordering.real_time_source = RealTimeSource::kUnknown;
     ordering.positions = Positions(RelativeProgress());
     notes.push_back(
         "the real-time order is unknown, because the file lists one process "
         "after another and has no :time; if they ran sequentially, pass "
         "--sort-by lines");
   }
-  for (std::uint32_t i = 0; i < std::min<std::size_t>(left_out_.size(), 8);
-       ++i) {
+  for (std::uint32_t i = 0;
+       i < std::min<std::size_t>(skipped_functions_.size(), 8); ++i) {
     notes.push_back(absl::StrCat(
-        "the operations with :f :", PrintableText(left_out_.Text(i)),
+        "the operations with :f :", PrintableText(skipped_functions_.Text(i)),
         " were skipped"));
   }
-  if (without_call_ > 0) {
+  if (ops_without_invoke_ > 0) {
     notes.push_back(absl::StrCat(
-        "operations without an :invoke event: ", without_call_,
+        "operations without an :invoke event: ", ops_without_invoke_,
         "; the check assumes that they took no time, so add these events if "
         "operations overlapped"));
   }
@@ -282,46 +285,46 @@ absl::Status OpPairing::Add(EventType type, Slice process, Slice f,
   if (!event.ok()) return event.status();
   const bool timed = time != nullptr && time->type == Edn::Type::kInteger;
   const std::int64_t ns = timed ? time->integer : -1;
-  if (event->first) history_->ops.push_back(op);
+  if (event->is_first_event) history_->ops.push_back(op);
   ForeignOp& call = history_->ops[event->op];
-  call.unknown = type == EventType::kInvoke || type == EventType::kInfo;
-  if (event->first) {
+  call.outcome_unknown = type == EventType::kInvoke || type == EventType::kInfo;
+  if (event->is_first_event) {
     call.process = event->process;
-    call.call = event->position;
+    call.call_seq = event->position;
     call.call_ns = ns;
     call.call_line = line;
     return absl::OkStatus();
   }
   call.ret_ns = ns;
   call.ret_line = line;
-  call.ret = call.unknown ? ForeignOp::kNever : event->position;
+  call.return_seq = call.outcome_unknown ? ForeignOp::kNever : event->position;
   *finished = &call;
   return absl::OkStatus();
 }
 
 void OpPairing::Drop(ForeignOp* op, std::size_t* reason) {
-  dropped_.push_back(static_cast<std::size_t>(op - history_->ops.data()));
+  dropped_ops_.push_back(static_cast<std::size_t>(op - history_->ops.data()));
   ++*reason;
 }
 
 void OpPairing::Fail(ForeignOp* op) {
-  history_->failed.push_back(*op);
-  Drop(op, &history_->left_out.failed);
+  history_->failed_ops.push_back(*op);
+  Drop(op, &history_->skipped_ops.failed);
 }
 
 absl::Status OpPairing::Finish(EventOrder order) {
   const absl::StatusOr<EventOrdering> ordering = events_.Finish(order);
   if (!ordering.ok()) return ordering.status();
   history_->notes = ordering->notes;
-  history_->real_time = ordering->real_time;
+  history_->real_time_source = ordering->real_time_source;
   std::vector<ForeignOp>& ops = history_->ops;
   std::vector<bool> drop(ops.size(), false);
-  for (const std::size_t i : dropped_) drop[i] = true;
+  for (const std::size_t i : dropped_ops_) drop[i] = true;
   std::size_t kept = 0;
   for (std::size_t i = 0; i < ops.size(); ++i) {
     if (drop[i]) continue;
     if (IsUnknownReadOnly(ops[i])) {
-      ++history_->left_out.unanswered;
+      ++history_->skipped_ops.unanswered;
       continue;
     }
     if (kept != i) ops[kept] = std::move(ops[i]);
@@ -329,7 +332,7 @@ absl::Status OpPairing::Finish(EventOrder order) {
   }
   ops.erase(ops.begin() + static_cast<std::ptrdiff_t>(kept), ops.end());
   ordering->Apply(&ops);
-  ordering->Apply(&history_->failed);
+  ordering->Apply(&history_->failed_ops);
   return absl::OkStatus();
 }
 

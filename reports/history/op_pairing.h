@@ -51,14 +51,14 @@ struct PairedEvent {
   EventType type{};
   std::uint32_t line = 0;
   std::uint32_t process = 0;
-  std::uint64_t position = 0;  // among the events of clients, from 1
-  std::size_t op = 0;          // operations are numbered from 0
-  bool first = false;          // the first event of its operation
+  std::uint64_t position = 0;   // among the events of clients, from 1
+  std::size_t op = 0;           // operations are numbered from 0
+  bool is_first_event = false;  // the first event of its operation
 };
 
 // The order of a file's events in real time.
 struct EventOrdering {
-  RealTimeSource real_time = RealTimeSource::kLines;
+  RealTimeSource real_time_source = RealTimeSource::kLines;
   // The new position of each event, by its PairedEvent::position. Empty for
   // kLines. For kUnknown, the processes advance evenly, which is only a hint.
   std::vector<std::uint64_t> positions{};
@@ -69,10 +69,10 @@ struct EventOrdering {
   void Apply(std::vector<Op>* ops) const {
     if (positions.empty()) return;
     for (Op& op : *ops) {
-      op.call = positions[op.call];
-      if (op.ret != Op::kNever) op.ret = positions[op.ret];
+      op.call_seq = positions[op.call_seq];
+      if (op.return_seq != Op::kNever) op.return_seq = positions[op.return_seq];
     }
-    StableSortBy(*ops, &Op::call);
+    StableSortBy(*ops, &Op::call_seq);
   }
 };
 
@@ -80,10 +80,10 @@ class EventPairing {
  public:
   // Without `needs_call`, a completion may be the only event of its operation.
   EventPairing(Interner* processes, bool needs_call)
-      : processes_(processes), needs_call_(needs_call) {}
+      : processes_(processes), requires_invoke_(needs_call) {}
 
   // Adds one event, in file order. If the event does not have them, `process`
-  // and `f` are empty, and `time` is null.
+  // and `function_name` are empty, and `time` is null.
   absl::StatusOr<PairedEvent> Add(EventType type, Slice process, Slice f,
                                   const Edn* time, std::uint32_t line);
   // Reads a file, and calls `handle` for each event of a client, except for
@@ -93,7 +93,7 @@ class EventPairing {
       absl::FunctionRef<absl::Status(const Edn&, const PairedEvent&)> handle,
       absl::FunctionRef<bool(const Edn&)> leave_out);
   // Notes that the events with this :f are not checked.
-  void LeaveOut(Slice f) { left_out_.Intern(f); }
+  void NoteSkippedFunction(Slice f) { skipped_functions_.Intern(f); }
 
   // Call at the end of the file. Returns InvalidArgument if the events must be
   // sorted by :time, and one has none, or the time of a process goes back.
@@ -103,7 +103,7 @@ class EventPairing {
   struct OpenOperation {
     std::uint32_t line = 0;  // 0: the process has no open operation
     std::size_t op = 0;
-    std::string f{};
+    std::string function_name{};
   };
   struct LatestTime {
     std::uint32_t line = 0;  // 0: no event with a :time yet
@@ -117,7 +117,7 @@ class EventPairing {
     std::optional<double> time{};
   };
 
-  void CompareTime(bool call, double now, std::uint32_t line);
+  void CheckTimeOrder(bool call, double now, std::uint32_t line);
   // Both return a time for each event.
   absl::StatusOr<std::vector<double>> Times() const;
   std::vector<double> RelativeProgress() const;
@@ -125,15 +125,15 @@ class EventPairing {
   std::vector<std::uint64_t> Positions(const std::vector<double>& times) const;
 
   Interner* processes_;
-  bool needs_call_;
-  std::vector<OpenOperation> open_;  // by process
+  bool requires_invoke_;
+  std::vector<OpenOperation> open_op_by_process_;  // by process
   std::vector<Event> events_;
-  std::size_t ops_ = 0;
-  std::size_t without_call_ = 0;
+  std::size_t op_count_ = 0;
+  std::size_t ops_without_invoke_ = 0;
   LatestTime latest_call_;
   LatestTime latest_return_;
   std::string contradiction_;  // the first one between :time and the lines
-  Interner left_out_;
+  Interner skipped_functions_;
 };
 
 // Collects the operations of a ForeignHistory.
@@ -153,9 +153,9 @@ class OpPairing {
   // Marks `op` for removal by Finish(), because it says nothing about the
   // state. Increments the counter `*reason`.
   void Drop(ForeignOp* op, std::size_t* reason);
-  // Drops `op`, and keeps a copy in ForeignHistory::failed.
+  // Drops `op`, and keeps a copy in ForeignHistory::failed_ops.
   void Fail(ForeignOp* op);
-  void LeaveOut(Slice f) { events_.LeaveOut(f); }
+  void NoteSkippedFunction(Slice f) { events_.NoteSkippedFunction(f); }
 
   // Call at the end of the file. Erases the operations passed to Drop(), and
   // reads without a response. The outcome of open writes stays unknown. Returns
@@ -165,7 +165,7 @@ class OpPairing {
  private:
   ForeignHistory* history_;
   EventPairing events_;
-  std::vector<std::size_t> dropped_;
+  std::vector<std::size_t> dropped_ops_;
 };
 
 }  // namespace wringer::reports

@@ -28,7 +28,7 @@ std::string CodeBlock(const std::vector<std::string>& lines) {
 }
 
 // A list item; empty if `text` is.
-std::string Item(Slice label, Slice text) {
+std::string ListItem(Slice label, Slice text) {
   return text.empty()
              ? ""
              : absl::StrCat("- ", label, ": ", EscapeMarkdown(text), "\n");
@@ -38,18 +38,18 @@ std::string ResultSection(const RunReport& report) {
   const ReportFailure& failure = *report.failure;
   std::string out = absl::StrCat(
       "## Result\n\n- Verdict: ", VerdictLabel(report), ", `", failure.id,
-      "` (", failure.name, ")\n", Item("Expected", failure.guarantee),
-      Item("Actual", failure.summary), Item("Observed", report.why),
-      Item("Stack", absl::StrJoin(failure.stack, " < ")));
+      "` (", failure.name, ")\n", ListItem("Expected", failure.guarantee),
+      ListItem("Actual", failure.summary), ListItem("Observed", report.why),
+      ListItem("Stack", absl::StrJoin(failure.stack, " < ")));
   if (report.lost_writes > 0u) {
-    out += Item("Lost", absl::StrCat(CountText(*report.lost_writes), " of ",
-                                     CountText(report.acknowledged_writes),
-                                     " acknowledged writes"));
+    out += ListItem("Lost", absl::StrCat(CountText(*report.lost_writes), " of ",
+                                         CountText(report.acknowledged_writes),
+                                         " acknowledged writes"));
   }
   for (const auto& outage :
        {report.longest_write_outage, report.longest_read_outage}) {
-    if (outage && outage->unusual)
-      out += Item("Longest outage", OutageText(*outage));
+    if (outage && outage->is_unusually_long)
+      out += ListItem("Longest outage", OutageText(*outage));
   }
   return out + "\n";
 }
@@ -68,7 +68,7 @@ std::string StepsSection(const RunReport& report) {
       "relative to this point.",
       first == 0 ? ""
                  : absl::StrCat(" report.html has ",
-                                CountOf(first, "earlier step"), "."),
+                                PluralizedCount(first, "earlier step"), "."),
       "\n");
   for (std::size_t i = first; i < steps.size(); ++i) {
     absl::StrAppend(&out, i - first + 2, ". At ", TimestampText(steps[i].at_ns),
@@ -79,12 +79,13 @@ std::string StepsSection(const RunReport& report) {
   const auto& shrunk = report.failure->shrunk_from;
   const ReportCauses& causes = report.causes;
   std::string list =
-      absl::StrCat(Item("Origin", shrunk ? ShrunkText(*shrunk) : ""),
-                   Item("Needs", NeededCausesText(causes)),
-                   Item("Experiments", causes.method));
+      absl::StrCat(ListItem("Origin", shrunk ? ShrunkText(*shrunk) : ""),
+                   ListItem("Needs", NeededCausesText(causes)),
+                   ListItem("Experiments", causes.method));
   for (std::size_t i = 0; i < causes.remedies.size() && i < kMaxBugRemedies;
        ++i) {
-    list += Item("Prevented by", absl::StrCat(causes.remedies[i].settings, ". ",
+    list +=
+        ListItem("Prevented by", absl::StrCat(causes.remedies[i].settings, ". ",
                                               causes.remedies[i].detail));
   }
   return absl::StrCat(out, "\n", list, list.empty() ? "" : "\n");
@@ -101,8 +102,8 @@ std::string EnvironmentSection(const RunReport& report) {
   }
   std::string out = absl::StrCat(
       "## Environment\n\n- Wringer ", report.version, " (", report.commit,
-      "), a deterministic simulator\n", Item("Cluster", report.design),
-      Item("Settings", absl::StrJoin(settings, "; ")));
+      "), a deterministic simulator\n", ListItem("Cluster", report.design),
+      ListItem("Settings", absl::StrJoin(settings, "; ")));
   for (const std::string& line : report.environment)
     absl::StrAppend(&out, "- ", EscapeMarkdown(line), "\n");
   return absl::StrCat(out, "\n## Replay\n\nWith the same versions, `",

@@ -17,19 +17,20 @@ constexpr std::size_t kNameColumns = 28;
 VerdictLine LineOfCheck(const CheckResult& result) {
   const CheckLabels labels = CheckLabelsOf(result);
   VerdictLine line{LineSign::kNeutral, labels.property, result.summary, ""};
-  if (result.is_limit) line.kind = VerdictLine::kLimit;
+  if (result.is_performance_limit) line.kind = VerdictLine::kLimit;
   switch (result.status) {
     case CheckStatus::kHolds:
       line.sign = LineSign::kHolds;
-      line.outcome = labels.held;
+      line.outcome = labels.held_text;
       break;
     case CheckStatus::kViolated:
-      line.outcome = labels.violated;
+      line.outcome = labels.violated_text;
       if (result.guaranteed) {
         line.sign = LineSign::kViolated;
-        line.word = result.is_limit ? "EXPECTATION" : "SAFETY";
+        line.verdict_label =
+            result.is_performance_limit ? "EXPECTATION" : "SAFETY";
       } else {
-        line.word = "not guaranteed";
+        line.verdict_label = "not guaranteed";
         // Lost writes are never left to a list of labels.
         if (result.id != "lost-acks") line.kind = VerdictLine::kAllowed;
       }
@@ -37,7 +38,7 @@ VerdictLine LineOfCheck(const CheckResult& result) {
     case CheckStatus::kInconclusive:
       line.text = absl::StrCat("undecided: ",
                                result.notes.empty() ? "" : result.notes[0]);
-      line.word = "INCONCLUSIVE";
+      line.verdict_label = "INCONCLUSIVE";
       if (result.guaranteed) {
         line.sign = LineSign::kWarning;
       } else {
@@ -62,11 +63,11 @@ std::string CheckLine(LineSign sign, Slice name, Slice text, Slice verdict,
     Slice sign;
     Color color;
   };
-  SignStyle look{style.Sign("\u00b7", "."), Color::kDim};
+  SignStyle look{style.UnicodeOrAscii("\u00b7", "."), Color::kDim};
   if (sign == LineSign::kHolds)
-    look = {style.Sign("\u2713", "+"), Color::kGood};
+    look = {style.UnicodeOrAscii("\u2713", "+"), Color::kGood};
   if (sign == LineSign::kViolated) {
-    look = {style.Sign("\u2717", "x"), Color::kBad};
+    look = {style.UnicodeOrAscii("\u2717", "x"), Color::kBad};
   }
   if (sign == LineSign::kWarning) look = {"!", Color::kWarn};
   const std::size_t room = CheckTextColumns(style) + 1 - verdict.size();
@@ -90,7 +91,8 @@ std::string CheckLines(const std::vector<CheckResult>& results,
   std::string text;
   for (const CheckResult& result : results) {
     const VerdictLine line = LineOfCheck(result);
-    text += CheckLine(line.sign, line.label(), line.text, line.word, style);
+    text += CheckLine(line.sign, line.label(), line.text, line.verdict_label,
+                      style);
   }
   return text;
 }

@@ -24,7 +24,7 @@ std::string CheckHeadline(const std::vector<CheckResult>& results) {
   for (const CheckResult& result : results) {
     if (!result.guaranteed || result.status != overall) continue;
     if (overall == CheckStatus::kViolated) {
-      return "Check failed: " + CheckLabelsOf(result).violated;
+      return "Check failed: " + CheckLabelsOf(result).violated_text;
     }
     if (overall == CheckStatus::kInconclusive) {
       return absl::StrCat("The check “", result.name, "” is inconclusive");
@@ -56,15 +56,15 @@ std::string FindingSection(const Finding& finding,
                            const std::string& operations, bool open) {
   std::string where = LinesText(finding);
   if (finding.count > 1 || !finding.counted_all) {
-    where = absl::StrCat("cases: ", CasesText(finding),
+    where = absl::StrCat("cases: ", CaseCountText(finding),
                          where.empty() ? "" : "; this one in ", where);
   }
   std::string out = absl::StrCat(
       "<details class=\"finding\"", open ? " open" : "", "><summary>",
       InTag("h2", FindingTitle(finding)), " <span class=\"t\">", where,
-      "</span></summary>\n", TxnFigure(finding.picture), operations, "<ol>\n");
+      "</span></summary>\n", TxnFigure(finding.diagram), operations, "<ol>\n");
   // The figure has the sentences that describe the transactions.
-  for (std::size_t i = finding.picture.rows.size();
+  for (std::size_t i = finding.diagram.rows.size();
        i < finding.explanation.size(); ++i) {
     absl::StrAppend(&out, InTag("li", finding.explanation[i]), "\n");
   }

@@ -16,12 +16,12 @@
 namespace wringer::reports {
 namespace {
 
-constexpr std::size_t kLeaderLines = 4;
+constexpr std::size_t kMaxLeaderLines = 4;
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
 // Minimum scales of the lag and disk curves. Without a minimum, normal values,
 // such as a lag of a few entries, would get the highest bar.
-constexpr std::int64_t kNotableLag = 30;
-constexpr std::int64_t kNotableQueue = 1000;  // thousandths of a request
+constexpr std::int64_t kMinLagScale = 30;
+constexpr std::int64_t kMinDiskQueueScale = 1000;  // thousandths of a request
 
 using Values = std::vector<std::int64_t>;
 
@@ -51,8 +51,9 @@ std::string Sparkline(const Values& values, std::int64_t full,
   for (const std::int64_t value : values) {
     const auto step =
         static_cast<std::size_t>(std::min(kSteps - 1, value * kSteps / full));
-    absl::StrAppend(&line,
-                    value == 0 ? " " : style.Sign(kBars[step], kPlain[step]));
+    absl::StrAppend(
+        &line,
+        value == 0 ? " " : style.UnicodeOrAscii(kBars[step], kPlain[step]));
   }
   return line;
 }
@@ -60,8 +61,8 @@ std::string Sparkline(const Values& values, std::int64_t full,
 // Returns the line of one curve, or "" if all values are 0. `tell` formats the
 // greatest value. The highest bar stands for max(`scale`, greatest value).
 template <typename Tell>
-std::string Line(Slice name, const Values& values, const Style& style,
-                 Tell tell, std::int64_t scale = 1) {
+std::string CurveLine(Slice name, const Values& values, const Style& style,
+                      Tell tell, std::int64_t scale = 1) {
   const std::int64_t greatest = GreatestOf(values);
   if (greatest == 0) return "";
   return absl::StrCat("  ", PadRight(name, 10),
@@ -91,9 +92,9 @@ std::string RatesText(const Buckets& buckets, const Style& style) {
     Values values;
     for (const ReportBucket& bucket : buckets.list) {
       values.push_back(std::int64_t{count_of(bucket)} * kNanosPerSecond /
-                       buckets.length_ns);
+                       buckets.bucket_ns);
     }
-    return Line(name, values, style, [&](std::int64_t greatest) {
+    return CurveLine(name, values, style, [&](std::int64_t greatest) {
       return absl::StrCat(
           "up to ", CountText(static_cast<std::uint64_t>(greatest)), "/s");
     });
@@ -110,7 +111,7 @@ std::string LatencyText(const Buckets& buckets, const Style& style) {
   for (const ReportBucket& bucket : buckets.list) {
     values.push_back(bucket.p99_ns);
   }
-  return Line("p99", values, style, [](std::int64_t greatest) {
+  return CurveLine("p99", values, style, [](std::int64_t greatest) {
     return absl::StrCat("up to ", ShortDuration(greatest));
   });
 }
@@ -138,7 +139,7 @@ std::string LeadersText(absl::Span<const ReportLeader> leaders,
     for (std::size_t at = begin; at < end; ++at) {
       const bool named = at - begin < name.size();
       signs[at] = std::string(named ? name.substr(at - begin, 1)
-                                    : style.Sign("\u2500", "-"));
+                                    : style.UnicodeOrAscii("\u2500", "-"));
     }
     last = leader.node;
   }
@@ -153,7 +154,7 @@ std::string LeadersText(absl::Span<const ReportLeader> leaders,
                       terms, "\n");
 }
 
-// A line for each group whose leader changed, up to kLeaderLines lines.
+// A line for each group whose leader changed, up to kMaxLeaderLines lines.
 std::string AllLeadersText(const std::vector<ReportLeader>& leaders,
                            std::int64_t length_ns, const Style& style) {
   std::string text;
@@ -166,7 +167,8 @@ std::string AllLeadersText(const std::vector<ReportLeader>& leaders,
     const std::string line =
         LeadersText(absl::MakeSpan(&*from, static_cast<std::size_t>(to - from)),
                     length_ns, style);
-    if (!line.empty() && ++lines <= kLeaderLines) absl::StrAppend(&text, line);
+    if (!line.empty() && ++lines <= kMaxLeaderLines)
+      absl::StrAppend(&text, line);
     from = to;
   }
   return text;
@@ -205,8 +207,9 @@ std::string NodesText(const RunReport& run, std::int64_t length_ns,
     return absl::StrFormat("up to %d.%02d requests, %s", greatest / 1000,
                            greatest % 1000 / 10, node);
   };
-  return absl::StrCat(Line("lag", lag, style, lag_words, kNotableLag),
-                      Line("disk", queue, style, queue_words, kNotableQueue));
+  return absl::StrCat(
+      CurveLine("lag", lag, style, lag_words, kMinLagScale),
+      CurveLine("disk", queue, style, queue_words, kMinDiskQueueScale));
 }
 
 void WriteNodes(const RunReport& run, std::int64_t length_ns,
@@ -239,9 +242,9 @@ std::string CurvesText(const RunReport& run, bool verbose, const Style& style) {
   return absl::StrCat(
       RatesText(buckets, style), verbose ? LatencyText(buckets, style) : "",
       verbose || one_group
-          ? AllLeadersText(run.leaders, buckets.length_ns, style)
+          ? AllLeadersText(run.leaders, buckets.bucket_ns, style)
           : "",
-      verbose ? NodesText(run, buckets.length_ns, style) : "");
+      verbose ? NodesText(run, buckets.bucket_ns, style) : "");
 }
 
 void WriteCurves(const RunReport& run, JsonWriter* json) {

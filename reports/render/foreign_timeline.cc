@@ -90,8 +90,8 @@ LineRange LinesOf(const ForeignHistory& history, const Finding& finding) {
   for (const OpIndex i : finding.ops) {
     const ForeignOp& op = history.ops[i];
     lines.first = std::min(lines.first, op.call_line);
-    lines.last =
-        std::max({lines.last, op.call_line, op.unknown ? 0 : op.ret_line});
+    lines.last = std::max(
+        {lines.last, op.call_line, op.outcome_unknown ? 0 : op.ret_line});
   }
   return lines;
 }
@@ -178,14 +178,14 @@ std::vector<std::string> ForeignFaults(const ForeignHistory& history,
 std::string ForeignTimelineText(const ForeignHistory& history,
                                 const Finding& finding, const Style& style) {
   if (finding.ops.empty() || finding.ops.size() > kMaxLanes ||
-      history.real_time != RealTimeSource::kLines) {
+      history.real_time_source != RealTimeSource::kLines) {
     return "";
   }
   std::vector<LabeledLineRange> lanes;
   for (const OpIndex i : finding.ops) {
     const ForeignOp& op = history.ops[i];
     lanes.push_back({ForeignCallText(history, op), op.call_line,
-                     op.unknown ? kOpenEnd : op.ret_line, '-'});
+                     op.outcome_unknown ? kOpenEnd : op.ret_line, '-'});
   }
   const LineRange lines = LinesOf(history, finding);
   std::size_t faults = 0;

@@ -76,21 +76,22 @@ std::vector<const GalleryItem*> ItemsOf(const Topic& topic,
   return out;
 }
 
-std::string ShowsText(const GalleryItem& item) {
-  return std::string(absl::StripPrefix(item.shows, "safety/"));
+std::string ViolationText(const GalleryItem& item) {
+  return std::string(absl::StripPrefix(item.shown_violation, "safety/"));
 }
 
 std::string ItemElement(const GalleryItem& item) {
   const std::string name = HtmlEscaped(item.name);
   return absl::StrCat(
       "<li><h3>",
-      item.page.empty() ? name
-                        : absl::StrCat("<a href=\"", HtmlEscaped(item.page),
-                                       "\">", name, "</a>"),
-      item.shows.empty()
+      item.page_url.empty()
+          ? name
+          : absl::StrCat("<a href=\"", HtmlEscaped(item.page_url), "\">", name,
+                         "</a>"),
+      item.shown_violation.empty()
           ? ""
           : absl::StrCat(" <span class=\"shows\">shows ",
-                         HtmlEscaped(ShowsText(item)), "</span>"),
+                         HtmlEscaped(ViolationText(item)), "</span>"),
       "</h3>\n<p>", HtmlEscaped(item.about), "</p><code>",
       HtmlEscaped(item.command), "</code></li>\n");
 }

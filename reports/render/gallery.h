@@ -14,9 +14,9 @@ struct GalleryItem {
   std::string name;
   std::string about;  // a sentence or two; may be empty
   std::vector<std::string> tags;
-  std::string shows;    // "safety/lost-ack"; empty: nothing goes wrong
-  std::string command;  // the command that runs the scenario
-  std::string page;     // the address of its page; empty: there is none
+  std::string shown_violation;  // "safety/lost-ack"; empty: nothing goes wrong
+  std::string command;          // the command that runs the scenario
+  std::string page_url;         // the address of its page; empty: there is none
 };
 
 // Prints one line for each item, below the title of its topic. Within a topic,

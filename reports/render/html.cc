@@ -9,9 +9,9 @@
 namespace wringer::reports {
 namespace {
 
-constexpr int kAttempts = 8;
+constexpr int kMaxShortenAttempts = 8;
 
-std::string Assemble(const RunReport& report) {
+std::string AssemblePage(const RunReport& report) {
   return FilledTemplate(PageTitle(report),
                         absl::StrCat(PageText(report), PageData(report)));
 }
@@ -31,10 +31,10 @@ std::string FilledTemplate(Slice title, Slice body) {
 }
 
 std::string RunPage(const RunReport& report, std::size_t max_bytes) {
-  std::string page = Assemble(report);
+  std::string page = AssemblePage(report);
   std::size_t operations = report.operations.size();
   std::size_t messages = report.scene.messages.size();
-  for (int i = 0; i < kAttempts && page.size() > max_bytes; ++i) {
+  for (int i = 0; i < kMaxShortenAttempts && page.size() > max_bytes; ++i) {
     // Drop messages first: they take the most space and are needed the least.
     // Remove more operations than the excess size suggests (factor 3/4),
     // because the rest of the page does not shrink.
@@ -42,7 +42,7 @@ std::string RunPage(const RunReport& report, std::size_t max_bytes) {
     if (i > 0) {
       operations = operations * max_bytes / page.size() * 3 / 4;
     }
-    page = Assemble(Shorten(report, operations, messages));
+    page = AssemblePage(ShortenReport(report, operations, messages));
   }
   return page;
 }

@@ -67,12 +67,12 @@ std::string Columns::Packed() const {
   return absl::Base64Escape(out);
 }
 
-// A number for each sender or receiver in Scene::parties: 1 + the index of a
-// node, or kFirstClient + the number of a client, or 0 for any other party.
-std::vector<std::uint64_t> PartyNumbers(const RunReport& r) {
+// A number for each sender or receiver in Scene::participants: 1 + the index of
+// a node, or kFirstClient + the number of a client, or 0 for any other party.
+std::vector<std::uint64_t> EndpointNumbers(const RunReport& r) {
   constexpr std::uint64_t kFirstClient = 1'000;
   std::vector<std::uint64_t> numbers;
-  for (const std::string& party : r.scene.parties) {
+  for (const std::string& party : r.scene.participants) {
     const auto node = absl::c_find(r.nodes, party);
     std::uint64_t number = 0;
     if (node != r.nodes.end()) {
@@ -125,7 +125,7 @@ Columns OperationColumns(const RunReport& r) {
   AddAll(ops, [](O op) { return op.client; }, &out);
   const auto flags = [](O op) {
     return op.kind + 4u * op.outcome + (op.retried ? 16u : 0u) +
-           (op.refused ? 32u : 0u) + (op.multi_key ? 64u : 0u);
+           (op.cas_refused ? 32u : 0u) + (op.multi_key ? 64u : 0u);
   };
   AddAll(ops, flags, &out);
   AddAll(ops, [](O op) { return op.multi_key ? 0 : op.key; }, &out);
@@ -136,7 +136,7 @@ Columns OperationColumns(const RunReport& r) {
     id = op.id;
   }
   out.EndColumn();
-  AddAll(ops, [](O op) { return op.seen; }, &out);
+  AddAll(ops, [](O op) { return op.observed_version; }, &out);
   for (const ReportOperation& op : ops) {
     if (!op.multi_key) continue;
     const ReportCallText& text = r.call_texts[op.key];
@@ -147,7 +147,7 @@ Columns OperationColumns(const RunReport& r) {
 }
 
 Columns MessageColumns(const RunReport& r) {
-  const std::vector<std::uint64_t> party = PartyNumbers(r);
+  const std::vector<std::uint64_t> party = EndpointNumbers(r);
   const auto& rows = r.scene.messages;
   using M = const SceneMessage&;
   Columns out;
@@ -164,13 +164,13 @@ Columns MessageColumns(const RunReport& r) {
   AddAll(rows, [&](M m) { return party[std::size_t(m.from)]; }, &out);
   AddAll(rows, [&](M m) { return party[std::size_t(m.to)]; }, &out);
   AddAll(rows, [](M m) { return m.kind; }, &out);
-  AddDelta(rows, &SceneMessage::first, &out);
+  AddDelta(rows, &SceneMessage::subject_id, &out);
   AddAll(rows, [](M m) { return m.count; }, &out);
   return out;
 }
 
 Columns LogColumns(const RunReport& r) {
-  const std::vector<std::uint64_t> party = PartyNumbers(r);
+  const std::vector<std::uint64_t> party = EndpointNumbers(r);
   const auto& rows = r.scene.events;
   using E = const SceneEvent&;
   Columns out;
@@ -204,7 +204,7 @@ void WriteRun(const RunReport& r, JsonWriter* json) {
   WriteKeyMetrics(r, json);
   json->Field("violation", r.failure ? r.failure->id : "");
   json->Field("head", PageHeading(r)).Field("what", r.what).Field("why", r.why);
-  json->Field("repro", r.lasting_replay())
+  json->Field("repro", r.stable_replay_command())
       .Field("scenario", r.scenario_or_path());
   json->Field("design", r.design).Field("seed", r.seed);
   json->Field("version", r.version).Field("commit", r.commit);
@@ -269,7 +269,7 @@ void WriteStories(const RunReport& r, JsonWriter* json) {
       json->Array().Int(copy.node);
       json->Int(copy.from_ns < 0 ? -1 : Micros(copy.from_ns));
       json->Int(copy.to_ns < 0 ? -1 : Micros(copy.to_ns));
-      json->String(copy.end).End();
+      json->String(copy.loss_reason).End();
     }
     json->End().End();
   }
@@ -331,7 +331,9 @@ void WriteBuckets(const RunReport& r, JsonWriter* json) {
   json->List("p99", r.buckets, [](B b) { return Micros(b.p99_ns); });
   json->End().Key("outages").Array();
   for (const ReportOutage& outage : r.outages) {
-    json->Object().Field("reads", outage.reads).Field("calls", outage.calls);
+    json->Object()
+        .Field("reads", outage.is_read_outage)
+        .Field("calls", outage.calls);
     json->Field("from", Micros(outage.from_ns))
         .Field("to", Micros(outage.to_ns));
     json->Field("length", ShortDuration(outage.length_ns())).End();

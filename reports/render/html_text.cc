@@ -116,8 +116,8 @@ std::string VerdictBadge(const RunReport& r) {
   const bool bad = r.failure.has_value();
   const char* const sign = r.verdict == ReportVerdict::kFail ? "\u2717 "
                            : r.verdict == ReportVerdict::kInconclusive ? "? "
-                           : bad || r.stopped                          ? ""
-                                              : "\u2713 ";
+                           : bad || r.stopped_early                    ? ""
+                                                    : "\u2713 ";
   return Element("span", bad ? "flag fail" : "flag",
                  absl::StrCat(sign, VerdictLabel(r)));
 }
@@ -131,16 +131,17 @@ std::string LabeledParagraph(Slice label, Slice text) {
 // Names the needed faults, because the story is further down.
 std::string NeededFaultsSentence(const RunReport& r) {
   constexpr std::size_t kMaxNamed = 6;
-  if (r.causes.needed.empty()) return "";
+  if (r.causes.needed_faults_text.empty()) return "";
   std::vector<std::string> faults;
   for (const ReportFault& fault : r.faults) {
-    if (fault.need != ReportFault::kNeeded) continue;
+    if (fault.necessity != ReportFault::kNeeded) continue;
     faults.push_back(
         absl::StrCat(fault.title, " at ", TimestampText(fault.from_ns)));
   }
   ReportCauses causes = r.causes;
   if (!faults.empty() && faults.size() <= kMaxNamed)
-    absl::StrAppend(&causes.needed, " (", absl::StrJoin(faults, "; "), ")");
+    absl::StrAppend(&causes.needed_faults_text, " (",
+                    absl::StrJoin(faults, "; "), ")");
   return NeededCausesText(causes) + ".";
 }
 
@@ -162,12 +163,12 @@ std::string Header(const RunReport& r) {
   absl::StrAppend(&out,
                   "</div>\n<div class=\"repro\"><span>Reproduce</span>"
                   "<code id=\"command\">",
-                  HtmlEscaped(r.lasting_replay()),
+                  HtmlEscaped(r.stable_replay_command()),
                   "</code><button type=\"button\" id=\"copy\" hidden>Copy"
                   "</button></div>\n",
                   DownloadLink(r));
-  if (!r.left_out.empty()) {
-    absl::StrAppend(&out, Element("p", "left-out", r.left_out), "\n");
+  if (!r.omitted_data_note.empty()) {
+    absl::StrAppend(&out, Element("p", "left-out", r.omitted_data_note), "\n");
   }
   return absl::StrCat(out, "</header>\n");
 }
@@ -265,9 +266,9 @@ std::string EvidenceHtml(const RunReport& r) {
                     "</li>\n");
   }
   absl::StrAppend(&out, "</ol>\n");
-  if (!r.limits.empty()) {
+  if (!r.limitations.empty()) {
     absl::StrAppend(&out, "<p class=\"note\"><b>Limitations:</b> ",
-                    HtmlEscaped(r.limits), "</p>\n");
+                    HtmlEscaped(r.limitations), "</p>\n");
   }
   return out;
 }
@@ -398,11 +399,11 @@ std::string ShardsHtml(const RunReport& r) {
 std::string AnomaliesHtml(const RunReport& r) {
   std::string out;
   for (const ReportStory& story : r.stories) {
-    if (story.picture.rows.empty()) continue;
+    if (story.diagram.rows.empty()) continue;
     absl::StrAppend(&out, "<details class=\"finding\"",
                     out.empty() ? " open" : "", "><summary>",
                     Element("h2", "", "Transactions involved in " + story.kind),
-                    "</summary>\n", TxnFigure(story.picture), "</details>\n");
+                    "</summary>\n", TxnFigure(story.diagram), "</details>\n");
   }
   return out;
 }
@@ -425,7 +426,7 @@ std::string TimelineSection(const RunReport& r) {
 
 // The order of the checks: violated ones first, then undecided ones, then
 // those that hold, then those that are not guaranteed, then notes.
-int Rank(const ReportCheck& check) {
+int CheckSortRank(const ReportCheck& check) {
   if (check.result == ReportCheck::kInformational) return 4;
   if (check.result == ReportCheck::kUndecided) return 1;
   if (check.result == ReportCheck::kHolds) return check.guaranteed ? 2 : 3;
@@ -468,7 +469,8 @@ std::string CheckRow(const ReportCheck& check) {
 std::string ChecksHtml(const RunReport& r) {
   std::vector<const ReportCheck*> order;
   for (const ReportCheck& check : r.checks) order.push_back(&check);
-  StableSortBy(order, [](const ReportCheck* check) { return Rank(*check); });
+  StableSortBy(order,
+               [](const ReportCheck* check) { return CheckSortRank(*check); });
   std::string out =
       "<h2 id=\"checks\">Checks</h2>\n<table aria-labelledby=\"checks\">"
       "<thead><tr><td></td><th>Property</th><th>Result</th><th class=\"r\">"
@@ -497,8 +499,8 @@ std::string FaultRow(const ReportFault& fault, std::size_t place) {
       HtmlEscaped(fault.id), "</td><td class=\"when\">", when, "</td><td>",
       fault.effective() || !fault.fired() ? "" : "<b>none:</b> ",
       HtmlEscaped(fault.outcome),
-      fault.need == ReportFault::kNotTested ? "" : ".", kNeeds[fault.need],
-      "</td></tr>\n");
+      fault.necessity == ReportFault::kNotTested ? "" : ".",
+      kNeeds[fault.necessity], "</td></tr>\n");
 }
 
 std::string FaultsHtml(const RunReport& r) {
@@ -568,7 +570,7 @@ std::string StatisticsHtml(const RunReport& r) {
 }
 
 std::string VerboseText(const RunReport& r) {
-  const RunTextOptions options{.verbose = true, .real_time = false};
+  const RunTextOptions options{.verbose = true, .show_real_time = false};
   return absl::StrCat(RunSummaryText(r, options, {}),
                       ExplanationText(r, options, {}), RunFooterText(r, {}));
 }
@@ -589,7 +591,8 @@ std::string PageHeading(const RunReport& report) {
   std::string text = report.headline;
   if (report.failure && !report.failure->permitted_by.empty()) {
     absl::StrAppend(&text, "; ", report.failure->permitted_by);
-  } else if (report.expected_seen && report.verdict == ReportVerdict::kPass) {
+  } else if (report.expected_violation_seen &&
+             report.verdict == ReportVerdict::kPass) {
     text += ", as the scenario expects";
   }
   return text.ends_with('.') ? text : text + ".";

@@ -40,7 +40,7 @@ void AppendProperties(
 
 void AppendCase(const JUnitCase& c, std::string* out) {
   absl::StrAppend(out, "    <testcase", Attribute("name", c.name),
-                  Attribute("classname", c.group),
+                  Attribute("classname", c.class_name),
                   Attribute("time", Seconds(c.real_ns)), ">\n");
   AppendProperties(c.properties, "      ", out);
   if (!c.failure.empty()) {
@@ -48,8 +48,8 @@ void AppendCase(const JUnitCase& c, std::string* out) {
                     Attribute("type", c.failure_type), ">",
                     Escaped(c.failure_text), "</failure>\n");
   }
-  if (!c.skipped.empty()) {
-    absl::StrAppend(out, "      <skipped", Attribute("message", c.skipped),
+  if (!c.skip_reason.empty()) {
+    absl::StrAppend(out, "      <skipped", Attribute("message", c.skip_reason),
                     "/>\n");
   }
   absl::StrAppend(out, "    </testcase>\n");
@@ -62,7 +62,7 @@ std::string JUnitXml(const JUnitSuite& suite) {
   std::size_t skipped = 0;
   for (const JUnitCase& c : suite.cases) {
     if (!c.failure.empty()) ++failures;
-    if (!c.skipped.empty()) ++skipped;
+    if (!c.skip_reason.empty()) ++skipped;
   }
   const std::string counts =
       absl::StrCat(" tests=\"", suite.cases.size(), "\" failures=\"", failures,

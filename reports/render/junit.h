@@ -14,14 +14,14 @@ namespace wringer::reports {
 
 struct JUnitCase {
   std::string name;
-  std::string group;  // "classname"
+  std::string class_name;  // "classname"
   std::int64_t real_ns = 0;
   // If the case failed: a one-line summary, the kind of failure, and the full
   // details. All are empty if it passed.
   std::string failure;
   std::string failure_type;
   std::string failure_text;
-  std::string skipped;  // why there is no verdict; empty otherwise
+  std::string skip_reason;  // why there is no verdict; empty otherwise
   std::vector<std::pair<std::string, std::string>> properties;
 };
 

@@ -162,13 +162,14 @@ std::string NameOf(const RunReport& report, const ReportOperation& op) {
   static constexpr const char* kKinds[] = {"get", "put", "delete", "cas"};
   if (op.multi_key) return report.call_texts[op.key].label;
   const std::string& key = report.keys[op.key];
-  if (op.refused) return absl::StrCat("cas ", key, ": refused");
+  if (op.cas_refused) return absl::StrCat("cas ", key, ": refused");
   if (op.kind != ReportOperation::kGet) {
     return absl::StrCat(kKinds[op.kind], " ", key, " v", op.id);
   }
   return op.outcome != ReportOperation::kOk ? absl::StrCat("get ", key)
-         : op.seen == 0 ? absl::StrCat("get ", key, ": not found")
-                        : absl::StrCat("get ", key, ": v", op.seen);
+         : op.observed_version == 0
+             ? absl::StrCat("get ", key, ": not found")
+             : absl::StrCat("get ", key, ": v", op.observed_version);
 }
 
 // The names are in the order of SceneMessage::Kind.
@@ -208,7 +209,7 @@ void WriteNodes(const RunReport& report, Writer* out) {
                              : absl::StrCat(role.role, ", term ", role.term));
   }
   const auto name = [&](std::int32_t party) {
-    return report.scene.parties[static_cast<std::size_t>(party)];
+    return report.scene.participants[static_cast<std::size_t>(party)];
   };
   const auto end = [&](std::int32_t party, std::int64_t at_ns,
                        const std::string& text, std::uint64_t flow, bool last) {
@@ -241,8 +242,9 @@ void WriteClients(const RunReport& report, Writer* out) {
   };
   static constexpr const char* kOutcomes[] = {"ok", "failed", "unknown"};
   const std::uint64_t group = out->Track(0, "clients");
-  if (!report.left_out.empty()) {
-    out->Slice(out->Track(group, "omitted"), 0, report.end_ns, report.left_out);
+  if (!report.omitted_data_note.empty()) {
+    out->Slice(out->Track(group, "omitted"), 0, report.end_ns,
+               report.omitted_data_note);
   }
   std::map<std::uint32_t, std::vector<ClientTrack>> clients;
   for (const ReportOperation& op : report.operations) {

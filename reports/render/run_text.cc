@@ -78,7 +78,7 @@ std::string VerboseStatistics(const RunReport& run,
                               const Style& style) {
   std::string out = absl::StrCat(
       "  time      ", ShortDuration(run.boot_ns + run.end_ns), " simulated");
-  if (run.real_ns > 0 && options.real_time) {
+  if (run.real_ns > 0 && options.show_real_time) {
     absl::StrAppend(&out, " in ", ShortDuration(run.real_ns), " real (",
                     CountText(static_cast<std::uint64_t>(
                         (run.boot_ns + run.end_ns) / run.real_ns)),
@@ -197,18 +197,19 @@ std::string ListWithinColumns(const std::vector<std::string>& items,
   }
 }
 
-std::vector<VerdictLine> AllLines(const RunReport& run) {
+std::vector<VerdictLine> AllVerdictLines(const RunReport& run) {
   std::vector<VerdictLine> lines;
   for (const CheckResult& check : run.results.checks)
     lines.push_back(LineOfCheck(check));
-  lines.insert(lines.end(), run.lines.begin(), run.lines.end());
+  lines.insert(lines.end(), run.verdict_lines.begin(), run.verdict_lines.end());
   return lines;
 }
 
 std::string VerboseChecks(const RunReport& run, const Style& style) {
   std::string out;
-  for (const VerdictLine& line : AllLines(run))
-    out += CheckLine(line.sign, line.label(), line.text, line.word, style);
+  for (const VerdictLine& line : AllVerdictLines(run))
+    out += CheckLine(line.sign, line.label(), line.text, line.verdict_label,
+                     style);
   return out;
 }
 
@@ -223,7 +224,7 @@ class ShortChecks {
           absl::StrCat(CountText(run.with_guarantee - run.judged), " of ",
                        CountText(run.with_guarantee), " responses"));
     }
-    for (const VerdictLine& line : AllLines(run)) Add(line);
+    for (const VerdictLine& line : AllVerdictLines(run)) Add(line);
     for (const CheckResult& check : run.results.checks) {
       if (check.id == "linearizable" && check.holds() && check.left_out > 0) {
         const std::string label = LineOfCheck(check).label();
@@ -233,9 +234,9 @@ class ShortChecks {
                          CountWithNoun(check.left_out, "weak read")));
       }
       if (check.id == "lost-acks" && check.holds() &&
-          check.verified < check.coverage) {
-        not_checked_.push_back(CountWithNoun(check.coverage - check.verified,
-                                             "overwritten write"));
+          check.verified_writes < check.coverage) {
+        not_checked_.push_back(CountWithNoun(
+            check.coverage - check.verified_writes, "overwritten write"));
       }
     }
   }
@@ -268,7 +269,8 @@ class ShortChecks {
     const bool violated = line.sign == LineSign::kViolated;
     const std::string text = CheckLine(
         line.sign, line.label(), line.text,
-        run_.verdict == ReportVerdict::kFail || violated ? "" : line.word,
+        run_.verdict == ReportVerdict::kFail || violated ? ""
+                                                         : line.verdict_label,
         style_);
     if (line.kind == VerdictLine::kDetail) return;
     if (line.kind == VerdictLine::kNotChecked) {
@@ -382,7 +384,7 @@ std::string ExplanationTitle(const RunReport& run, const Style& style) {
   if (!failure.shrunk_from && failure.directory.empty())
     return style.Colorize(Color::kBold, title);
   return absl::StrCat(
-      style.Colorize(Color::kBad, style.Sign("\u2717 ", "x ")),
+      style.Colorize(Color::kBad, style.UnicodeOrAscii("\u2717 ", "x ")),
       style.Colorize(Color::kBold, failure.name), "   ",
       failure.shrunk_from ? ShrunkText(*failure.shrunk_from) : title);
 }
@@ -475,11 +477,12 @@ std::string AllowedViolationsText(const RunReport& run) {
 
 // What follows VerdictLabel.
 std::string VerdictReason(const RunReport& run) {
-  if (run.verdict == ReportVerdict::kInconclusive) return run.undecided;
-  if (run.verdict == ReportVerdict::kPass && run.stopped) {
+  if (run.verdict == ReportVerdict::kInconclusive)
+    return run.inconclusive_reason;
+  if (run.verdict == ReportVerdict::kPass && run.stopped_early) {
     // Halts are judged only at the end of a run.
     if (!run.halts.empty()) return "a node has halted";
-    return absl::StrCat(run.expected_seen ? "shows " + run.expected
+    return absl::StrCat(run.expected_violation_seen ? "shows " + run.expected
                         : !run.expected.empty()
                             ? "does not show " + run.expected
                         : run.failure ? "shows " + run.failure->id
@@ -489,10 +492,11 @@ std::string VerdictReason(const RunReport& run) {
   if (!run.failure) return AllowedViolationsText(run);
   if (!run.failure->permitted_by.empty())
     return absl::StrCat(run.headline, "; ", run.failure->permitted_by);
-  return absl::StrCat(run.failure->id, ": ", run.headline,
-                      run.failing() == nullptr || run.expected.empty()
-                          ? ""
-                          : "; the scenario does not expect this");
+  return absl::StrCat(
+      run.failure->id, ": ", run.headline,
+      run.first_failing_violation() == nullptr || run.expected.empty()
+          ? ""
+          : "; the scenario does not expect this");
 }
 
 void WriteOutage(Slice key, const std::optional<ReportOutage>& outage,
@@ -521,7 +525,7 @@ void WriteCauses(const RunReport& run, JsonWriter* json) {
         std::pair("suspected_faults", ReportFault::kSuspected)}) {
     json->Key(key).Array();
     for (const ReportFault& fault : run.faults) {
-      if (fault.need == need) json->String(fault.id);
+      if (fault.necessity == need) json->String(fault.id);
     }
     json->End();
   }
@@ -578,7 +582,7 @@ void WriteVerdict(const RunReport& run, JsonWriter* json) {
                                : Slice(run.violations[0].id));
   json->Field("fingerprint", Slice(run.fingerprint));
   json->Field("expected", Slice(run.expected));
-  json->Field("inconclusive", run.partly_judged);
+  json->Field("inconclusive", run.partly_checked);
   json->Field("with_guarantee", run.with_guarantee).Field("judged", run.judged);
   if (run.judged < run.with_guarantee) {
     json->Field("not_judged", Slice(run.not_judged));
@@ -628,7 +632,7 @@ void WriteFaults(const std::vector<ReportFault>& ledger, JsonWriter* json) {
 std::string RunSummaryText(const RunReport& report,
                            const RunTextOptions& options, const Style& style) {
   const bool ledger =
-      options.ledger || (options.verbose && !report.faults.empty());
+      options.show_ledger || (options.verbose && !report.faults.empty());
   return absl::StrCat(
       options.verbose ? VerboseStatistics(report, options, style)
                       : ShortStatistics(report, style),
@@ -661,7 +665,7 @@ std::string ExplanationText(const RunReport& report,
 Slice VerdictLabel(const RunReport& run) {
   if (run.verdict == ReportVerdict::kFail) return "FAIL";
   if (run.verdict == ReportVerdict::kInconclusive) return "INCONCLUSIVE";
-  if (run.stopped) return "STOPPED";
+  if (run.stopped_early) return "STOPPED";
   if (!run.failure) return "PASS";
   return run.failure->permitted_by.empty() ? "EXPECTED VIOLATION" : "DATA LOST";
 }
@@ -669,14 +673,14 @@ Slice VerdictLabel(const RunReport& run) {
 std::string RunFooterText(const RunReport& run, const Style& style) {
   const bool passed = run.verdict == ReportVerdict::kPass;
   std::string out;
-  if ((!passed || run.failure || run.stopped) && !run.replay.empty())
+  if ((!passed || run.failure || run.stopped_early) && !run.replay.empty())
     out = LabeledVerbatim("Repeat", {run.replay});
   if (run.failure && !run.failure->directory.empty())
     out += LabeledVerbatim("Report", {run.failure->directory + "/report.html"});
   const bool lost = run.failure && !run.failure->permitted_by.empty();
   const Color color = run.verdict == ReportVerdict::kFail ? Color::kBad
                       : !passed || lost                   ? Color::kWarn
-                      : run.stopped                       ? Color::kPlain
+                      : run.stopped_early                 ? Color::kPlain
                                                           : Color::kGood;
   const Slice word = VerdictLabel(run);
   std::string rest = VerdictReason(run);
@@ -689,8 +693,8 @@ std::string RunFooterText(const RunReport& run, const Style& style) {
 }
 
 std::string NeededCausesText(const ReportCauses& causes) {
-  if (causes.needed_settings.empty()) return causes.needed;
-  return absl::StrCat(causes.needed, "; ",
+  if (causes.needed_settings.empty()) return causes.needed_faults_text;
+  return absl::StrCat(causes.needed_faults_text, "; ",
                       absl::StrJoin(causes.needed_settings, "; "));
 }
 

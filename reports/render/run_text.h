@@ -13,9 +13,9 @@
 namespace wringer::reports {
 
 struct RunTextOptions {
-  bool ledger = false;    // list every fault
-  bool verbose = false;   // every check, fault and observation
-  bool real_time = true;  // false: equal runs give equal texts
+  bool show_ledger = false;    // list every fault
+  bool verbose = false;        // every check, fault and observation
+  bool show_real_time = true;  // false: equal runs give equal texts
 };
 
 // The picture of the run, and its checks. Unless `verbose`, the checks that

@@ -90,14 +90,14 @@ void ShortenOperations(std::size_t most, RunReport* report) {
     places[i] = static_cast<std::int32_t>(kept.size());
     kept.push_back(report->operations[i]);
   }
-  absl::StrAppend(&report->left_out, report->left_out.empty() ? "" : " ",
-                  "To keep this file small, ",
-                  report->operations.size() - kept.size(), " of ",
-                  report->operations.size(), " operations are omitted: only ",
-                  reach == 0 ? "those closest to "
-                             : "those within " + DurationText(reach) + " of ",
-                  report->stories.empty() ? "a fault" : "the failure",
-                  " are shown individually.");
+  absl::StrAppend(
+      &report->omitted_data_note, report->omitted_data_note.empty() ? "" : " ",
+      "To keep this file small, ", report->operations.size() - kept.size(),
+      " of ", report->operations.size(), " operations are omitted: only ",
+      reach == 0 ? "those closest to "
+                 : "those within " + DurationText(reach) + " of ",
+      report->stories.empty() ? "a fault" : "the failure",
+      " are shown individually.");
   report->operations = std::move(kept);
   RemapOperationIndexes(places, report);
 }
@@ -115,8 +115,8 @@ void ShortenMessages(std::size_t most, RunReport* report) {
 
 }  // namespace
 
-RunReport Shorten(const RunReport& report, std::size_t operations,
-                  std::size_t messages) {
+RunReport ShortenReport(const RunReport& report, std::size_t operations,
+                        std::size_t messages) {
   RunReport shorter = report;
   ShortenMessages(messages, &shorter);
   if (operations < report.operations.size()) {

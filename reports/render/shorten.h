@@ -15,9 +15,9 @@ namespace wringer::reports {
 // story mentions are always kept. Beyond these, it keeps the operations closest
 // in time to a story or, if there is no story, to the start of a fault.
 //
-// If it removes operations, it says so in RunReport::left_out.
-RunReport Shorten(const RunReport& report, std::size_t operations,
-                  std::size_t messages);
+// If it removes operations, it says so in RunReport::omitted_data_note.
+RunReport ShortenReport(const RunReport& report, std::size_t operations,
+                        std::size_t messages);
 
 }  // namespace wringer::reports
 

@@ -49,7 +49,7 @@ class Story {
     for (const OpIndex i : finding_.ops) AddOpRow(history_.op(i));
     if (finding_.ops.empty()) SetFinalStateSpan();
     // No operation saw the error, so extend the story to the end of the run.
-    if (finding_.proof_op == kNoOp && finding_.victim_op != kNoOp) {
+    if (finding_.proof_op == kNoOp && finding_.missed_write != kNoOp) {
       end_ = std::max(end_, finding_.at_ns);
     }
     AddFaultRows();
@@ -227,7 +227,7 @@ std::string ForeignStoryText(const ForeignHistory& history,
   std::string text = count == 0 ? "" : Title(finding, style);
   const std::size_t skipped = count > kMaxOps ? count - kMaxOps : 0;
   if (skipped > 0) {
-    absl::StrAppend(&text, "  (", CountOf(skipped, "earlier operation"),
+    absl::StrAppend(&text, "  (", PluralizedCount(skipped, "earlier operation"),
                     " omitted)\n");
   }
   for (std::size_t i = skipped; i < count; ++i) {

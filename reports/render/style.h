@@ -23,7 +23,7 @@ struct Style {
   // Returns `text` in `color`, or unchanged if colours are off.
   std::string Colorize(Color color, Slice text) const;
   // Returns `unicode`, or `plain` if only ASCII is allowed.
-  Slice Sign(Slice unicode, Slice plain) const {
+  Slice UnicodeOrAscii(Slice unicode, Slice plain) const {
     return ascii ? plain : unicode;
   }
 };

@@ -103,7 +103,7 @@ class Timeline {
     const std::size_t step = columns_ / 4;
     for (std::size_t at = 0; at + 9 < columns_; at += step) {
       axis.Write(at, TimestampText(TimeAt(at)));
-      ticks.Set(at, style_.Sign("\u2575", "'"));
+      ticks.Set(at, style_.UnicodeOrAscii("\u2575", "'"));
     }
     return absl::StrCat(axis.Text(""), ticks.Text(""));
   }
@@ -117,9 +117,10 @@ class Timeline {
     std::size_t shown = 0;
     for (const std::uint32_t client : clients) {
       if (++shown > kMaxClients) {
-        absl::StrAppend(text, "  (",
-                        CountOf(clients.size() - kMaxClients, "more client"),
-                        ")\n");
+        absl::StrAppend(
+            text, "  (",
+            PluralizedCount(clients.size() - kMaxClients, "more client"),
+            ")\n");
         return;
       }
       DrawClient(client, text);
@@ -146,16 +147,16 @@ class Timeline {
     const std::size_t from = Column(op.call_ns);
     const std::size_t to = open ? columns_ - 1 : Column(op.return_ns);
     for (std::size_t at = from; at <= to; ++at) {
-      lane->Set(at,
-                open ? style_.Sign("\u2504", ".") : style_.Sign("\u2500", "-"));
+      lane->Set(at, open ? style_.UnicodeOrAscii("\u2504", ".")
+                         : style_.UnicodeOrAscii("\u2500", "-"));
     }
     if (open) {
-      lane->Set(to, style_.Sign("\u25b8", ">"));
+      lane->Set(to, style_.UnicodeOrAscii("\u25b8", ">"));
     } else {
-      lane->Set(to, style_.Sign("\u2524", "|"));
+      lane->Set(to, style_.UnicodeOrAscii("\u2524", "|"));
     }
-    lane->Set(from, from == to && !open ? style_.Sign("\u253c", "|")
-                                        : style_.Sign("\u251c", "|"));
+    lane->Set(from, from == to && !open ? style_.UnicodeOrAscii("\u253c", "|")
+                                        : style_.UnicodeOrAscii("\u251c", "|"));
   }
 
   void DrawLabel(const Operation& op, std::vector<Lane>* lanes) const {
@@ -227,18 +228,18 @@ class Timeline {
   }
 
   Slice StateSymbol(const ReplicaState& state) const {
-    if (!state.up) return style_.Sign("\u00d7", "x");
+    if (!state.up) return style_.UnicodeOrAscii("\u00d7", "x");
     if (state.paused) return "~";
-    if (state.role == nullptr) return style_.Sign("\u00b7", ".");
+    if (state.role == nullptr) return style_.UnicodeOrAscii("\u00b7", ".");
     switch (state.role->kind) {
       case NodeEventKind::kLeader:
-        return style_.Sign("\u2588", "L");
+        return style_.UnicodeOrAscii("\u2588", "L");
       case NodeEventKind::kCandidate:
         return "?";
       case NodeEventKind::kPeer:
-        return style_.Sign("\u2550", "=");
+        return style_.UnicodeOrAscii("\u2550", "=");
       default:
-        return style_.Sign("\u2500", "-");
+        return style_.UnicodeOrAscii("\u2500", "-");
     }
   }
 
@@ -283,7 +284,8 @@ class Timeline {
     }
     if (shown > kMaxTimelineFaults) {
       absl::StrAppend(text, "  (",
-                      CountOf(shown - kMaxTimelineFaults, "more fault"), ")\n");
+                      PluralizedCount(shown - kMaxTimelineFaults, "more fault"),
+                      ")\n");
     }
   }
 
@@ -291,8 +293,8 @@ class Timeline {
     Lane lane(columns_);
     const std::size_t from = Column(fault.start_ns);
     const std::size_t to = Column(fault.stop_ns);
-    const Slice sign = fault.effective ? style_.Sign("\u2592", "%")
-                                       : style_.Sign("\u2591", ":");
+    const Slice sign = fault.effective ? style_.UnicodeOrAscii("\u2592", "%")
+                                       : style_.UnicodeOrAscii("\u2591", ":");
     for (std::size_t at = from; at <= to; ++at) lane.Set(at, sign);
     const std::string what =
         Clip(absl::StrCat(" ", fault.kind, " ", fault.target, " "), columns_);
@@ -308,12 +310,13 @@ class Timeline {
   }
 
   std::string Legend() const {
-    const std::string legend = absl::StrCat(
-        "  ", std::string(kLabelColumns, ' '), style_.Sign("\u2588", "L"),
-        " leader, term  ", style_.Sign("\u2500", "-"), " follower  ",
-        style_.Sign("\u00d7", "x"), " down  ~ paused  ",
-        style_.Sign("\u2592", "%"), " fault  ", style_.Sign("\u25b8", ">"),
-        " unknown");
+    const std::string legend =
+        absl::StrCat("  ", std::string(kLabelColumns, ' '),
+                     style_.UnicodeOrAscii("\u2588", "L"), " leader, term  ",
+                     style_.UnicodeOrAscii("\u2500", "-"), " follower  ",
+                     style_.UnicodeOrAscii("\u00d7", "x"), " down  ~ paused  ",
+                     style_.UnicodeOrAscii("\u2592", "%"), " fault  ",
+                     style_.UnicodeOrAscii("\u25b8", ">"), " unknown");
     return absl::StrCat(
         style_.Colorize(Color::kDim,
                         Clip(legend, columns_ + 2 + kLabelColumns)),

@@ -74,7 +74,8 @@ CheckLabels CheckLabelsOf(const CheckResult& check) {
     return {property.empty() ? name : std::string(property), name,
             std::string(violated)};
   }
-  if (check.is_limit) return {name, name, absl::StrCat(name, " too high")};
+  if (check.is_performance_limit)
+    return {name, name, absl::StrCat(name, " too high")};
   if (name.starts_with("fresh reads")) return {name, name, "stale reads"};
   if (name.ends_with("serializable")) {
     return {name, name, absl::StrCat("not ", name)};

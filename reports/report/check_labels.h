@@ -10,9 +10,9 @@
 namespace wringer::reports {
 
 struct CheckLabels {
-  std::string property;  // neutral, for tables: "durability"
-  std::string held;      // "no acknowledged write lost"
-  std::string violated;  // "acknowledged writes lost"
+  std::string property;       // neutral, for tables: "durability"
+  std::string held_text;      // "no acknowledged write lost"
+  std::string violated_text;  // "acknowledged writes lost"
 };
 
 CheckLabels CheckLabelsOf(const CheckResult& check);

@@ -74,7 +74,7 @@ std::vector<std::int32_t> NodeIndexes(const History& history,
 // Returns the time at which the client got an answer or gave up, or `end_ns` if
 // it did neither.
 template <typename Call>  // Operation, Scan or Transaction
-std::int64_t EndOf(const Call& call, std::int64_t end_ns) {
+std::int64_t CallEndNs(const Call& call, std::int64_t end_ns) {
   return call.return_ns == kNeverNs ? std::max(end_ns, call.call_ns)
                                     : call.return_ns;
 }
@@ -85,7 +85,7 @@ ReportOperation RowOf(const Call& op, std::int32_t node, std::int64_t end_ns) {
   ReportOperation out;
   // The initial data is written (preloaded) before the report's time 0.
   out.call_ns = std::max<std::int64_t>(0, op.call_ns);
-  out.end_ns = std::max<std::int64_t>(0, EndOf(op, end_ns));
+  out.end_ns = std::max<std::int64_t>(0, CallEndNs(op, end_ns));
   out.id = op.op_id;
   out.client = op.client;
   out.node = static_cast<std::int16_t>(node + 1);
@@ -98,11 +98,12 @@ ReportOperation RowOf(const Call& op, std::int32_t node, std::int64_t end_ns) {
 ReportOperation ToReportOperation(const Operation& op, std::int32_t node,
                                   std::int64_t end_ns) {
   ReportOperation out = RowOf(op, node, end_ns);
-  if (op.Observes()) out.seen = op.found ? op.observed_tag : kInitialTag;
+  if (op.ObservesVersion())
+    out.observed_version = op.found ? op.observed_tag : kInitialTag;
   out.key = op.key;
   out.kind = static_cast<ReportOperation::Kind>(op.kind);
   out.retried = op.attempts > 1;
-  out.refused = op.kind == OpKind::kCas && op.WasRefused();
+  out.cas_refused = op.kind == OpKind::kCas && op.WasRefused();
   return out;
 }
 
@@ -152,7 +153,7 @@ ReportCallText TextOf(const Transaction& txn,
     if (access.writes || reads_only) named.push_back(keys[access.key]);
     if (!access.reads) continue;
     seen.push_back(absl::StrCat(keys[access.key], " = ",
-                                VersionText(access.seen),
+                                VersionText(access.observed_tag),
                                 access.expired ? " (expired)" : ""));
   }
   ReportCallText text{"transaction", ""};
@@ -199,7 +200,7 @@ void AddMultiKeyCalls(const History& history, RunReport* report) {
   StableSortBy(report->operations, &ReportOperation::call_ns);
 }
 
-ReportProofOp WitnessOf(const History& history, const Operation& op) {
+ReportProofOp ToReportProofOp(const History& history, const Operation& op) {
   ReportProofOp witness{.id = op.op_id,
                         .client = op.client,
                         .text = ActionText(history, op),
@@ -207,8 +208,8 @@ ReportProofOp WitnessOf(const History& history, const Operation& op) {
                         .node = std::string(history.name(op.node)),
                         .call_ns = op.call_ns};
   if (op.return_ns != kNeverNs) witness.return_ns = op.return_ns;
-  if (op.place.present())
-    witness.term_and_index.emplace(op.place.term, op.place.index);
+  if (op.log_position.present())
+    witness.term_and_index.emplace(op.log_position.term, op.log_position.index);
   return witness;
 }
 
@@ -428,16 +429,16 @@ std::int32_t IndexOfOperation(const RunReport& report, Tag op_id) {
 Buckets BucketsOf(const History& history, std::int64_t end_ns,
                   std::size_t count, std::uint32_t last_client) {
   Buckets result;
-  result.length_ns = std::max<std::int64_t>(
+  result.bucket_ns = std::max<std::int64_t>(
       1000, end_ns / static_cast<std::int64_t>(count) + 1);
   result.list.resize(count);
   std::vector<Histogram> latency(count);
   // `call` is an operation, a scan or a transaction.
   const auto add = [&](const auto& call, bool reads) {
-    const std::int64_t ended = EndOf(call, end_ns);
+    const std::int64_t ended = CallEndNs(call, end_ns);
     // Skip the writes of the initial data, which ended before time 0.
     if (ended < 0 || call.client > last_client) return;
-    const auto at = static_cast<std::size_t>(ended / result.length_ns);
+    const auto at = static_cast<std::size_t>(ended / result.bucket_ns);
     if (at >= count) return;
     ReportBucket& bucket = result.list[at];
     if (call.outcome == Outcome::kFail) {
@@ -481,7 +482,7 @@ std::vector<ReportLeader> LeadersOf(const History& history,
 void FillLoad(const History& history, RunReport* report) {
   Buckets buckets = BucketsOf(history, report->load_to_ns, kLoadBuckets,
                               std::numeric_limits<std::uint32_t>::max());
-  report->load_bucket_ns = buckets.length_ns;
+  report->load_bucket_ns = buckets.bucket_ns;
   report->load_buckets = std::move(buckets.list);
   report->leaders = LeadersOf(history, report->load_to_ns);
 }
@@ -494,7 +495,7 @@ ReportResults ReportResultsOf(const History& history,
   for (const CheckResult& check : results.checks) {
     for (const Finding& finding : check.findings) {
       for (const OpIndex index : finding.ops)
-        results.operations[index] = WitnessOf(history, history.op(index));
+        results.operations[index] = ToReportProofOp(history, history.op(index));
     }
   }
   return results;
@@ -515,7 +516,7 @@ void FillFromHistory(const History& history, RunReport* report) {
   FillRoles(history, places, report);
   Buckets buckets =
       BucketsOf(history, report->end_ns, kBuckets, report->clients);
-  report->bucket_ns = buckets.length_ns;
+  report->bucket_ns = buckets.bucket_ns;
   report->buckets = std::move(buckets.list);
 }
 

@@ -26,7 +26,7 @@ ReportResults ReportResultsOf(const History& history,
                               std::vector<CheckResult> checks);
 
 struct Buckets {
-  std::int64_t length_ns = 0;
+  std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> list;
 };
 // Divides the time from 0 to `end_ns` into `count` intervals. An operation

@@ -45,7 +45,8 @@ struct VerdictLine {
   LineSign sign = LineSign::kHolds;
   std::string name;  // the property, in neutral terms: "readiness"
   std::string text;
-  std::string word;  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty
+  // "LIVENESS" or "INCONCLUSIVE", for example; may be empty.
+  std::string verdict_label;
   Kind kind = kPlain;
   // What happened: "nodes are ready" or "node not ready". May be empty.
   std::string outcome{};
@@ -104,12 +105,13 @@ struct ReportResults {
 
 // A time in which clients waited for reads or for writes, and none succeeded.
 struct ReportOutage {
-  bool reads = false;
+  bool is_read_outage = false;
   std::string calls{};  // "writes", "reads in group 2"
   std::int64_t from_ns = 0;
   std::int64_t to_ns = 0;
-  // False if it is only the longest of the usual waits; see Service::patience.
-  bool unusual = true;
+  // False if it is only the longest of the usual waits; see
+  // ServiceAvailability::outage_threshold.
+  bool is_unusually_long = true;
 
   std::int64_t length_ns() const { return to_ns - from_ns; }
 };
@@ -160,15 +162,17 @@ struct ReportOperation {
   // When it was answered, or when the client gave up. The end of the run if
   // neither happened.
   std::int64_t end_ns = 0;
-  std::uint64_t id = 0;    // identifies the version that it writes
-  std::uint64_t seen = 0;  // the version that was read; 0: not found
+  std::uint64_t id = 0;  // identifies the version that it writes
+  // The version that was read; 0: not found.
+  std::uint64_t observed_version = 0;
   std::uint32_t client = 0;
   std::uint32_t key = 0;  // index in RunReport::keys
   std::int16_t node = 0;  // 1 + index in RunReport::nodes; 0: no node
   Kind kind = kGet;
   Outcome outcome = kOk;
   bool retried = false;
-  bool refused = false;  // a cas that found `seen` and wrote nothing
+  // A cas that found `observed_version` and wrote nothing.
+  bool cas_refused = false;
   // True for a scan or a transaction. Then `kind` is kGet or kPut, and `key` is
   // an index in RunReport::call_texts.
   bool multi_key = false;
@@ -235,7 +239,7 @@ struct ReportFault {
     kIdle,       // it changed nothing, for no known reason
   };
   // What experiments have shown about the fault and the run's violation.
-  enum Need : std::uint8_t {
+  enum Necessity : std::uint8_t {
     kNotTested,
     kNeeded,
     kSuspected,  // the budget of runs ended before it was tested
@@ -251,10 +255,10 @@ struct ReportFault {
   std::string masked;  // why the fault, or a part of it, hit nothing
 
   std::string title{};                // "n2 loses power"
-  std::string past{};                 // "n2 lost power": to name it as a cause
+  std::string past_tense_title{};     // "n2 lost power": to name it as a cause
   std::vector<std::int32_t> nodes{};  // only if RunReport::nodes is set
   std::string outcome{};  // the effect in words, or why there was none
-  Need need = kNotTested;
+  Necessity necessity = kNotTested;
 
   bool is_heal() const { return kind == "heal"; }  // it only ends faults
   bool fired() const { return result != kPlanned; }
@@ -270,7 +274,7 @@ struct ReportWriteCopy {
   // other log entries, "replaced" by a snapshot, or "lost" in a crash. Empty if
   // the disk held the write until the end. If `from_ns` is -1: "unsynced" if
   // the node received the write, else empty.
-  std::string end;
+  std::string loss_reason;
 };
 
 // One sentence of a story (the explanation of a finding, step by step). At most
@@ -313,7 +317,7 @@ struct ReportStory {
   std::string error_label;  // label of the wrong response: "stale value"
   std::vector<ReportStep> steps;
   std::vector<ReportWriteCopy> copies;
-  TxnDiagram picture{};  // of an anomaly of transactions
+  TxnDiagram diagram{};  // of an anomaly of transactions
   // Faults of that time that are not known to be causes; may be empty.
   std::string other_faults{};
   std::vector<std::string> proof{};  // the checker's sentences, without `rule`
@@ -358,12 +362,12 @@ struct ReportObservation {
 };
 
 // What more runs, with fewer faults and other settings, have shown.
-// ReportFault::need has the result for each fault.
+// ReportFault::necessity has the result for each fault.
 struct ReportCauses {
   std::uint64_t reruns = 0;
   bool budget_ended = false;
   // "2 of the 5 faults", "no fault"; empty if no experiments were made.
-  std::string needed{};
+  std::string needed_faults_text{};
   std::vector<std::string> needed_settings{};  // `wal.sync = "none"`
   std::string method{};  // which runs show that; may be empty
   std::vector<ReportRemedy> remedies{};
@@ -480,23 +484,24 @@ struct RunReport {
   std::string not_judged;
   // True if a part of the run could not be checked. The run may still fail for
   // another reason.
-  bool partly_judged = false;
-  bool stopped = false;  // the run was told to stop early
+  bool partly_checked = false;
+  bool stopped_early = false;  // the run was told to stop early
   // The violation that the scenario says must appear; empty if none must.
   std::string expected;
-  bool expected_seen = false;
+  bool expected_violation_seen = false;
   std::string fingerprint;  // identifies the kind of failure
   // Violations that fail the run come first, waived violations last.
   std::vector<Violation> violations;
   std::optional<ReportFailure> failure;
   // One line about `failure`, or else about the run, without a final period.
   std::string headline;
-  std::string undecided;  // why the run is inconclusive; empty if it is not
+  // Why the run is inconclusive; empty if it is not.
+  std::string inconclusive_reason;
   // Unset if the run did not count the lost writes.
   std::optional<std::uint64_t> lost_writes;
   std::uint64_t acknowledged_writes = 0;  // set with `lost_writes`
   ReportResults results;
-  std::vector<VerdictLine> lines;
+  std::vector<VerdictLine> verdict_lines;
   std::vector<ReportRule> rules;
   std::vector<ReportExpectation> expectations;
   std::string recovery;            // the result of the liveness phase
@@ -507,7 +512,7 @@ struct RunReport {
   std::string replay;  // the command that repeats the run
   // The same for a file that is read later. `replay` may use the name of the
   // failure, which passes to the next failure with the same symptom.
-  const std::string& lasting_replay() const {
+  const std::string& stable_replay_command() const {
     return failure && !failure->replay.empty() ? failure->replay : replay;
   }
 
@@ -526,7 +531,7 @@ struct RunReport {
   std::vector<ReportObservation> details;
   std::vector<std::string> environment;  // "Host: ...", "Program: ..."
   std::vector<ReportEvidence> evidence;
-  std::string limits;  // what the run does not show
+  std::string limitations;  // what the run does not show
   std::vector<ReportCheck> checks;
   std::vector<ReportRole> roles;                     // by node, then by time
   std::vector<ReportBackgroundJob> background_jobs;  // sorted by end time
@@ -540,7 +545,8 @@ struct RunReport {
   std::vector<std::string> keys;
   std::vector<ReportOperation> operations;  // sorted by call time
   std::vector<ReportCallText> call_texts;
-  std::string left_out;  // says what the charts do not show; may be empty
+  // Says what the charts do not show; may be empty.
+  std::string omitted_data_note;
   std::int64_t bucket_ns = 0;
   std::vector<ReportBucket> buckets;
   // The load in each bucket, in percent of the usual pace. Empty if the load
@@ -557,7 +563,7 @@ struct RunReport {
     return scenario.empty() ? path : scenario;
   }
   // The first violation that fails the run; null if none does.
-  const Violation* failing() const {
+  const Violation* first_failing_violation() const {
     for (const Violation& violation : violations) {
       if (!violation.waived) return &violation;
     }

@@ -30,8 +30,10 @@ class SequenceBuilder {
     raft_ = raft::Explain(
         history, proof_.empty() && !until_ns ? messages_.size() : end_);
     // Without a proof, the diagram must still reach the first wrong step.
-    if (!raft_.marked.empty()) end_ = std::max(end_, raft_.marked.back() + 1);
-    proof_.insert(proof_.end(), raft_.marked.begin(), raft_.marked.end());
+    if (!raft_.marked_messages.empty())
+      end_ = std::max(end_, raft_.marked_messages.back() + 1);
+    proof_.insert(proof_.end(), raft_.marked_messages.begin(),
+                  raft_.marked_messages.end());
     SortUnique(proof_);
   }
 
@@ -50,8 +52,8 @@ class SequenceBuilder {
  private:
   // These keep the HTML report below a few megabytes.
   static constexpr std::size_t kLastMessages = 1500;
-  static constexpr std::size_t kProofContextMessages =
-      60;  // messages before and after
+  // Messages before and after.
+  static constexpr std::size_t kProofContextMessages = 60;
   static constexpr std::size_t kMaxProofMessages = 16;
   static constexpr std::size_t kMaxRowBytes = 600;
   static constexpr std::size_t kMaxLogLines = 400;
@@ -118,8 +120,9 @@ class SequenceBuilder {
       SequenceRow& row = sequence_.rows.emplace_back(RowOf(message));
       row.from = lane_of_[message.from];
       row.to = lane_of_[message.to];
-      row.marked = absl::c_binary_search(proof_, i);
-      row.routine = !row.marked && !raft_.routine.empty() && raft_.routine[i];
+      row.in_proof = absl::c_binary_search(proof_, i);
+      row.is_routine = !row.in_proof && !raft_.is_routine_message.empty() &&
+                       raft_.is_routine_message[i];
     }
   }
 
@@ -172,8 +175,9 @@ class SequenceBuilder {
 
 }  // namespace
 
-ReportSequence SequenceOf(const History& history, const Finding* finding,
-                          std::optional<std::int64_t> until_ns) {
+ReportSequence BuildMessageSequence(const History& history,
+                                    const Finding* finding,
+                                    std::optional<std::int64_t> until_ns) {
   if (history.message_log().messages.empty()) return {};
   return SequenceBuilder(history, finding, until_ns).Build();
 }

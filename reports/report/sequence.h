@@ -30,8 +30,9 @@ struct SequenceRow {
   // When the message arrived. Empty: it was lost. Several: it was duplicated.
   std::vector<std::int64_t> arrivals_ns{};
   std::string text{};
-  bool marked = false;   // it is a part of a violation's proof
-  bool routine = false;  // a heartbeat or a repeat, which the reader can hide
+  bool in_proof = false;  // it is a part of a violation's proof
+  // A heartbeat or a repeat, which the reader can hide.
+  bool is_routine = false;
 };
 
 struct ReportSequence {
@@ -53,8 +54,9 @@ struct ReportSequence {
 // `finding`, which may be null; without a proof at `until_ns`; and without that
 // it shows the beginning of the run. Of a long run it has only the end, and the
 // surroundings of the proof.
-ReportSequence SequenceOf(const History& history, const Finding* finding,
-                          std::optional<std::int64_t> until_ns);
+ReportSequence BuildMessageSequence(const History& history,
+                                    const Finding* finding,
+                                    std::optional<std::int64_t> until_ns);
 
 }  // namespace wringer::reports
 

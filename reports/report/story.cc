@@ -91,12 +91,13 @@ std::string ResponseSentence(const History& history, const Operation& op) {
 
 // Tells a replica that lagged from one that applied the write and lost it.
 std::string LogPositionsText(const Operation& read, const Operation& write) {
-  if (!read.place.present() || !write.place.present() ||
-      read.place.epoch() != write.place.epoch())
+  if (!read.log_position.present() || !write.log_position.present() ||
+      read.log_position.epoch() != write.log_position.epoch())
     return "";
-  return absl::StrCat(" It read the state as of entry ", read.place.entry(),
-                      " of term ", read.place.term, "; the write was entry ",
-                      write.place.entry(), " of term ", write.place.term, ".");
+  return absl::StrCat(
+      " It read the state as of entry ", read.log_position.entry(), " of term ",
+      read.log_position.term, "; the write was entry ",
+      write.log_position.entry(), " of term ", write.log_position.term, ".");
 }
 
 std::string ErrorLabel(const std::string& kind) {
@@ -119,7 +120,7 @@ class StoryBuilder {
                        ? "What happened"
                        : absl::StrCat("What happened to ", finding_.key_text);
     story_.kind = finding_.kind;
-    story_.picture = finding_.picture;
+    story_.diagram = finding_.diagram;
     story_.error_label = ErrorLabel(finding_.kind);
     story_.proof = finding_.explanation;
     if (!story_.proof.empty()) {
@@ -132,7 +133,7 @@ class StoryBuilder {
     // With two leaders, the second may have begun before the write.
     const std::int64_t since =
         finding_.kind == "split-brain" ? from_ : std::max(subject_ns_, from_);
-    for (ReportStep& step : LeaderSteps(report_, since, to_)) {
+    for (ReportStep& step : LeaderChangeSteps(report_, since, to_)) {
       story_.steps.push_back(std::move(step));
     }
     absl::c_stable_sort(story_.steps,
@@ -149,7 +150,7 @@ class StoryBuilder {
   std::int64_t StepTime(const Operation& op) const {
     const auto sees_early = [&](OpIndex i) {
       const Operation& read = history_.op(i);
-      return read.Observes() && read.observed_tag == op.op_id &&
+      return read.ObservesVersion() && read.observed_tag == op.op_id &&
              read.return_ns <= EndNs(op);
     };
     return absl::c_any_of(finding_.ops, sees_early) ? op.call_ns : EndNs(op);
@@ -166,17 +167,19 @@ class StoryBuilder {
       step.action = absl::StrCat(ShortCallerName(op, report_.clients), ": ",
                                  ActionText(history_, op));
       step.result = OutcomeText(history_, op);
-      if (i == finding_.victim_op) step.weight = ReportStep::kSubject;
+      if (i == finding_.missed_write) step.weight = ReportStep::kSubject;
       if (i == finding_.proof_op) {
         step.weight = ReportStep::kWrong;
-        if (!op.Observes()) {
+        if (!op.ObservesVersion()) {
           story_.error_label = "replaced it";
         } else if (ReadsOlderVersion(history_, finding_)) {
           story_.error_label = "stale value";
           absl::StrAppend(&step.text, op.found ? ", a stale value" : "");
-          absl::StrAppend(&step.result, ": misses ",
-                          VersionText(history_.op(finding_.victim_op).op_id));
-          step.detail += LogPositionsText(op, history_.op(finding_.victim_op));
+          absl::StrAppend(
+              &step.result, ": misses ",
+              VersionText(history_.op(finding_.missed_write).op_id));
+          step.detail +=
+              LogPositionsText(op, history_.op(finding_.missed_write));
         }
       }
       step.text.push_back('.');
@@ -184,8 +187,8 @@ class StoryBuilder {
       to_ = std::max(to_, step.at_ns);
       story_.steps.push_back(std::move(step));
     }
-    if (finding_.victim_op != kNoOp) {
-      const Operation& victim = history_.op(finding_.victim_op);
+    if (finding_.missed_write != kNoOp) {
+      const Operation& victim = history_.op(finding_.missed_write);
       story_.subject = IndexOfOperation(report_, victim.op_id);
       subject_ns_ = StepTime(victim);
     }
@@ -195,8 +198,9 @@ class StoryBuilder {
   // than the one before it, so the steps keep the order of the explanation.
   void AddMultiKeySteps() {
     std::int64_t at_ns = 0;
-    for (std::size_t i = 0; i < finding_.calls.size(); ++i) {
-      const std::int32_t place = IndexOfOperation(report_, finding_.calls[i]);
+    for (std::size_t i = 0; i < finding_.proof_op_ids.size(); ++i) {
+      const std::int32_t place =
+          IndexOfOperation(report_, finding_.proof_op_ids[i]);
       const ReportOperation& call =
           report_.operations[static_cast<std::size_t>(place)];
       at_ns = std::max(at_ns, std::min(call.end_ns, finding_.at_ns));
@@ -217,7 +221,7 @@ class StoryBuilder {
     step.at_ns = std::max(finding_.at_ns, to_);
     step.weight = ReportStep::kWrong;
     const std::vector<std::string>& said = finding_.explanation;
-    const std::size_t told = finding_.calls.size();
+    const std::size_t told = finding_.proof_op_ids.size();
     if (told > 0 && told + 1 == said.size()) return;  // only the rule is left
     // A finding about transactions or replicas has no operations to show. So
     // its sentences are the steps.
@@ -239,7 +243,7 @@ class StoryBuilder {
 
   void MoveToItsExchange(std::size_t sentence, ReportStep* step) const {
     for (const Finding::ShownExchange& call : finding_.exchanges) {
-      if (call.sentence != sentence) continue;
+      if (call.sentence_index != sentence) continue;
       step->at_ns = call.call_ns;
       step->text.erase(
           0, absl::StrCat("At ", TimestampText(call.call_ns), " ").size());
@@ -273,16 +277,16 @@ class StoryBuilder {
 std::string MissingWriteReason(const ReportWriteCopy& copy,
                                std::int64_t at_ns) {
   if (copy.from_ns < 0) {
-    return copy.end.empty() ? "had never received the write"
-                            : "had never synced the write to its disk";
+    return copy.loss_reason.empty() ? "had never received the write"
+                                    : "had never synced the write to its disk";
   }
-  if (copy.end.empty() || copy.to_ns > at_ns) return "";
-  return absl::StrCat("had lost the write at ", TimestampText(copy.to_ns),
-                      copy.end == "discarded"
-                          ? ", when other log entries replaced it"
-                      : copy.end == "replaced" ? ", when a snapshot replaced it"
-                      : copy.end == "erased"   ? ", with its disk"
-                                               : ", in a crash");
+  if (copy.loss_reason.empty() || copy.to_ns > at_ns) return "";
+  return absl::StrCat(
+      "had lost the write at ", TimestampText(copy.to_ns),
+      copy.loss_reason == "discarded"  ? ", when other log entries replaced it"
+      : copy.loss_reason == "replaced" ? ", when a snapshot replaced it"
+      : copy.loss_reason == "erased"   ? ", with its disk"
+                                       : ", in a crash");
 }
 
 // Among the faults of the story up to `at_ns`, returns the last one that hit
@@ -299,20 +303,21 @@ const ReportFault* FaultOnAckingNode(const ReportStory& story,
     const ReportFault& fault =
         report.faults[static_cast<std::size_t>(step.fault)];
     const bool hit = absl::c_linear_search(fault.nodes, confirmed);
-    if (hit && !fault.past.empty()) last = &fault;
+    if (hit && !fault.past_tense_title.empty()) last = &fault;
   }
   return last;
 }
 
 }  // namespace
 
-ReportStory StoryOf(const History& history, const Finding& finding,
-                    const RunReport& report) {
+ReportStory BuildStory(const History& history, const Finding& finding,
+                       const RunReport& report) {
   return StoryBuilder(history, finding, report).Build();
 }
 
-std::vector<ReportStep> LeaderSteps(const RunReport& report,
-                                    std::int64_t from_ns, std::int64_t to_ns) {
+std::vector<ReportStep> LeaderChangeSteps(const RunReport& report,
+                                          std::int64_t from_ns,
+                                          std::int64_t to_ns) {
   std::vector<ReportStep> steps;
   for (std::size_t i = 0; i < report.roles.size(); ++i) {
     const ReportRole& role = report.roles[i];
@@ -343,11 +348,11 @@ std::vector<ReportStep> LeaderSteps(const RunReport& report,
 }
 
 bool ReadsOlderVersion(const History& history, const Finding& finding) {
-  if (finding.proof_op == kNoOp || finding.victim_op == kNoOp) return false;
+  if (finding.proof_op == kNoOp || finding.missed_write == kNoOp) return false;
   const Operation& read = history.op(finding.proof_op);
-  const Operation& write = history.op(finding.victim_op);
-  if (!read.Observes() || !read.tag_known || !write.WriteAcknowledged() ||
-      write.return_seq >= read.call_seq) {
+  const Operation& write = history.op(finding.missed_write);
+  if (!read.ObservesVersion() || !read.tag_known ||
+      !write.WriteAcknowledged() || write.return_seq >= read.call_seq) {
     return false;
   }
   return read.observed_tag == kInitialTag ||
@@ -357,11 +362,12 @@ bool ReadsOlderVersion(const History& history, const Finding& finding) {
          });
 }
 
-std::string ReasonOf(const Finding& finding) {
+std::string ReasonSentence(const Finding& finding) {
   const std::vector<std::string>& said = finding.explanation;
-  if (finding.reason != 0) return said[finding.reason];
+  if (finding.cause_sentence_index != 0)
+    return said[finding.cause_sentence_index];
   // The explanation of a cycle ends with its conclusion, and then the rule.
-  return finding.picture.rows.empty() || said.size() < 4
+  return finding.diagram.rows.empty() || said.size() < 4
              ? ""
              : said[said.size() - 2];
 }
@@ -374,16 +380,16 @@ std::string ClientObservationText(const History& history,
     // The sentences of the checker, without its reason and its rule.
     constexpr std::size_t kMaxSentences = 4;
     const bool brief =
-        !finding.picture.rows.empty() || finding.kind == "divergence";
+        !finding.diagram.rows.empty() || finding.kind == "divergence";
     std::string text;
     for (std::size_t i = 0;
          i + 1 < said.size() && i < (brief ? 2 : kMaxSentences); ++i) {
-      if (i > 0 && i == finding.reason) break;
+      if (i > 0 && i == finding.cause_sentence_index) break;
       absl::StrAppend(&text, i == 0 ? "" : " ", Capitalized(said[i]));
     }
     return text;
   }
-  const Operation& write = history.op(finding.victim_op);
+  const Operation& write = history.op(finding.missed_write);
   const Operation& read = history.op(finding.proof_op);
   const std::string key = KeyText(history, write.key);
   std::string text = absl::StrCat(
@@ -408,8 +414,8 @@ std::string ClientObservationText(const History& history,
       ".");
 }
 
-std::string CauseOf(const ReportStory& story, const RunReport& report,
-                    bool with_fault) {
+std::string CauseText(const ReportStory& story, const RunReport& report,
+                      bool with_fault) {
   // The node to explain: the last leader, or the node that gave the wrong
   // answer.
   std::int32_t speaker = kNoIndex;
@@ -440,8 +446,8 @@ std::string CauseOf(const ReportStory& story, const RunReport& report,
     const ReportFault* fault =
         with_fault ? FaultOnAckingNode(story, report, led_from) : nullptr;
     return absl::StrCat(
-        fault == nullptr ? "" : absl::StrCat(fault->past, ", and "), node,
-        " became leader. It ", lack, ".");
+        fault == nullptr ? "" : absl::StrCat(fault->past_tense_title, ", and "),
+        node, " became leader. It ", lack, ".");
   }
   return "";
 }

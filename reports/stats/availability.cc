@@ -65,7 +65,7 @@ std::vector<Interval> FaultAffectedIntervals(
   return MergeIntervals(std::move(times));
 }
 
-// See ServiceAvailability::patience().
+// See ServiceAvailability::outage_threshold().
 std::int64_t OutageThresholdOf(const std::vector<ClientCall>& calls,
                                const std::vector<FaultWindow>& faults,
                                const Interval& load) {
@@ -129,7 +129,7 @@ std::int64_t MaxPauseOf(const std::vector<ClientCall>& calls) {
 }
 
 // The share of `interval` that is left without `unserved` ns.
-std::uint32_t ShareServed(const Interval& interval, std::int64_t unserved) {
+std::uint32_t ServedPpm(const Interval& interval, std::int64_t unserved) {
   if (interval.length() <= 0) return 1000000u;
   // In microseconds, so that the product fits 64 bits.
   const std::int64_t length =
@@ -159,19 +159,20 @@ ServiceAvailability::ServiceAvailability(std::vector<ClientCall> calls,
     return std::tuple(call.call_ns, call.return_ns, call.outcome);
   });
   if (calls_.empty()) return;
-  asked_ = {calls_.front().call_ns, load.to};
+  load_interval_ = {calls_.front().call_ns, load.to};
   if (load.to == kNeverNs) {
-    asked_.to_ns = calls_.back().call_ns;
+    load_interval_.to_ns = calls_.back().call_ns;
     for (const ClientCall& call : calls_) {
       if (call.return_ns == kNeverNs) continue;
-      asked_.to_ns = std::max(asked_.to_ns, call.return_ns);
+      load_interval_.to_ns = std::max(load_interval_.to_ns, call.return_ns);
     }
   }
-  outage_threshold_ = OutageThresholdOf(calls_, faults, asked_);
-  ok_before_.reserve(calls_.size() + 1);
-  ok_before_.push_back(0);
+  outage_threshold_ = OutageThresholdOf(calls_, faults, load_interval_);
+  ok_prefix_sums_.reserve(calls_.size() + 1);
+  ok_prefix_sums_.push_back(0);
   for (const ClientCall& call : calls_) {
-    ok_before_.push_back(ok_before_.back() + (call.outcome == Outcome::kOk));
+    ok_prefix_sums_.push_back(ok_prefix_sums_.back() +
+                              (call.outcome == Outcome::kOk));
   }
   FindOutages(calls_);
   FindUnservedClients();
@@ -198,30 +199,31 @@ void ServiceAvailability::FindUnservedClients() {
     if (!time) time = {call.call_ns, call.return_ns};
     time->to_ns = std::max(time->to_ns, call.return_ns);
   }
-  for (auto& [client, time] : unserved) end(time, asked_.to_ns);
-  clients_ = std::ssize(unserved);
+  for (auto& [client, time] : unserved) end(time, load_interval_.to_ns);
+  client_count_ = std::ssize(unserved);
   Step step;
   for (const auto& [ns, change] : changes) {
-    step = {ns, step.unserved + change,
-            step.before + step.unserved * (ns - step.ns)};
-    steps_.push_back(step);
+    step = {ns, step.unserved_clients + change,
+            step.unserved_ns_before + step.unserved_clients * (ns - step.ns)};
+    unserved_steps_.push_back(step);
   }
 }
 
 std::int64_t ServiceAvailability::ClientUnservedUntil(std::int64_t ns) const {
   const auto next = absl::c_partition_point(
-      steps_, [ns](const Step& step) { return step.ns < ns; });
-  if (next == steps_.begin()) return 0;
+      unserved_steps_, [ns](const Step& step) { return step.ns < ns; });
+  if (next == unserved_steps_.begin()) return 0;
   const Step& step = *(next - 1);
-  return (step.before + step.unserved * (ns - step.ns)) / clients_;
+  return (step.unserved_ns_before + step.unserved_clients * (ns - step.ns)) /
+         client_count_;
 }
 
 void ServiceAvailability::AddOutagesOf(const ServiceAvailability& reads) {
   std::vector<ClientCall> waits;
   for (const Interval& outage : reads.outages()) {
-    const std::int64_t from = std::max(outage.from_ns, asked_.from_ns);
-    const std::int64_t to = std::min(outage.to_ns, asked_.to_ns);
-    const std::int64_t known = UnservedUntil(to) - UnservedUntil(from);
+    const std::int64_t from = std::max(outage.from_ns, load_interval_.from_ns);
+    const std::int64_t to = std::min(outage.to_ns, load_interval_.to_ns);
+    const std::int64_t known = OutageTimeUntil(to) - OutageTimeUntil(from);
     if (to - from - known <= outage_threshold_) continue;
     // Ignore writes that succeeded in the last `outage_threshold_` of the
     // outage: after a recovery, a write may be answered before the first read.
@@ -243,7 +245,7 @@ void ServiceAvailability::AddOutagesOf(const ServiceAvailability& reads) {
   waits.insert(waits.end(), calls_.begin(), calls_.end());
   SortBy(waits, &ClientCall::call_ns);
   outages_.clear();
-  unserved_before_.clear();
+  outage_prefix_sums_.clear();
   FindOutages(waits);
 }
 
@@ -255,7 +257,8 @@ void ServiceAvailability::FindOutages(const std::vector<ClientCall>& calls) {
   std::vector<std::int64_t> answers;
   for (const ClientCall& call : calls) {
     const bool ok = call.outcome == Outcome::kOk;
-    if (ok && call.return_ns < asked_.to_ns) answers.push_back(call.return_ns);
+    if (ok && call.return_ns < load_interval_.to_ns)
+      answers.push_back(call.return_ns);
   }
   absl::c_sort(answers);
   const std::int64_t pause = std::max(outage_threshold_, MaxPauseOf(calls));
@@ -269,7 +272,7 @@ void ServiceAvailability::FindOutages(const std::vector<ClientCall>& calls) {
     wait = {from, to};
   };
   const auto end_of = [this](const ClientCall& call) {
-    return std::min(call.return_ns, asked_.to_ns);
+    return std::min(call.return_ns, load_interval_.to_ns);
   };
   auto answer = answers.begin();
   for (std::size_t i = 0; i < calls.size();) {
@@ -293,22 +296,23 @@ void ServiceAvailability::FindOutages(const std::vector<ClientCall>& calls) {
 void ServiceAvailability::RecordWait(const Interval& wait) {
   if (wait.length() > longest_wait_.length()) longest_wait_ = wait;
   if (wait.length() <= outage_threshold_) return;
-  unserved_before_.push_back(outages_.empty() ? 0
-                                              : unserved_before_.back() +
-                                                    outages_.back().length());
+  outage_prefix_sums_.push_back(
+      outages_.empty() ? 0
+                       : outage_prefix_sums_.back() + outages_.back().length());
   outages_.push_back(wait);
 }
 
-std::int64_t ServiceAvailability::UnservedUntil(std::int64_t ns) const {
+std::int64_t ServiceAvailability::OutageTimeUntil(std::int64_t ns) const {
   const auto next = absl::c_partition_point(
       outages_, [ns](const Interval& o) { return o.from_ns < ns; });
   if (next == outages_.begin()) return 0;
   const auto last = static_cast<std::size_t>(next - outages_.begin()) - 1;
   const Interval& outage = outages_[last];
-  return unserved_before_[last] + std::min(ns, outage.to_ns) - outage.from_ns;
+  return outage_prefix_sums_[last] + std::min(ns, outage.to_ns) -
+         outage.from_ns;
 }
 
-Tally ServiceAvailability::Calls(const Interval& interval) const {
+Tally ServiceAvailability::CountCalls(const Interval& interval) const {
   const auto place = [this](std::int64_t ns) {
     const auto at = absl::c_partition_point(
         calls_, [ns](const ClientCall& call) { return call.call_ns < ns; });
@@ -317,10 +321,10 @@ Tally ServiceAvailability::Calls(const Interval& interval) const {
   const std::size_t from = place(interval.from_ns);
   const std::size_t to = std::max(from, place(interval.to_ns));
   if (calls_.empty()) return {};
-  return {.ok = ok_before_[to] - ok_before_[from], .all = to - from};
+  return {.ok = ok_prefix_sums_[to] - ok_prefix_sums_[from], .all = to - from};
 }
 
-Tally ServiceAvailability::Open(const Interval& interval) const {
+Tally ServiceAvailability::CountPendingCalls(const Interval& interval) const {
   Tally tally;
   for (const ClientCall& call : calls_) {
     if (call.call_ns >= interval.to_ns) break;
@@ -331,19 +335,20 @@ Tally ServiceAvailability::Open(const Interval& interval) const {
   return tally;
 }
 
-std::uint32_t ServiceAvailability::TimeServed(const Interval& interval) const {
-  return ShareServed(interval, UnservedUntil(interval.to_ns) -
-                                   UnservedUntil(interval.from_ns));
+std::uint32_t ServiceAvailability::TimeServedPpm(
+    const Interval& interval) const {
+  return ServedPpm(interval, OutageTimeUntil(interval.to_ns) -
+                                 OutageTimeUntil(interval.from_ns));
 }
 
-std::optional<std::uint32_t> ServiceAvailability::Available(
+std::optional<std::uint32_t> ServiceAvailability::AvailabilityPpm(
     const Interval& interval, bool by_client) const {
-  const Tally calls = Calls(interval);
-  std::uint32_t time = TimeServed(interval);
+  const Tally calls = CountCalls(interval);
+  std::uint32_t time = TimeServedPpm(interval);
   if (by_client) {
     const std::int64_t unserved = ClientUnservedUntil(interval.to_ns) -
                                   ClientUnservedUntil(interval.from_ns);
-    time = std::min(time, ShareServed(interval, unserved));
+    time = std::min(time, ServedPpm(interval, unserved));
   }
   if (calls.all == 0 && time == 1000000u) return std::nullopt;
   return std::min(time, calls.OkPerMillion());
@@ -352,17 +357,19 @@ std::optional<std::uint32_t> ServiceAvailability::Available(
 // Only a few windows need testing: the worst one begins or ends at the edge of
 // an outage, of a client's wait, of a series of failed operations, of a fault,
 // or of the load.
-std::optional<ServiceAvailability::Window> ServiceAvailability::Worst(
+std::optional<ServiceAvailability::Window> ServiceAvailability::WorstWindow(
     std::int64_t length, const std::vector<Interval>& without,
     bool by_client) const {
   std::optional<Window> worst;
-  length = std::min(length, asked_.length());
+  length = std::min(length, load_interval_.length());
   const auto look = [&](std::int64_t from) {
-    from = std::clamp(from, asked_.from_ns, asked_.to_ns - length);
+    from =
+        std::clamp(from, load_interval_.from_ns, load_interval_.to_ns - length);
     const Interval window{from, from + length};
     if (OverlapsAny(without, window)) return;
-    const std::optional<std::uint32_t> available = Available(window, by_client);
-    if (available && (!worst || *available < worst->available)) {
+    const std::optional<std::uint32_t> available =
+        AvailabilityPpm(window, by_client);
+    if (available && (!worst || *available < worst->availability_ppm)) {
       worst = {from, *available};
     }
   };
@@ -370,14 +377,14 @@ std::optional<ServiceAvailability::Window> ServiceAvailability::Worst(
     look(from);
     look(to - length);
   };
-  look_around(asked_.from_ns, asked_.to_ns);
+  look_around(load_interval_.from_ns, load_interval_.to_ns);
   for (const Interval& time : without) {
-    look_around(std::min(time.to_ns, asked_.to_ns) + 1, time.from_ns);
+    look_around(std::min(time.to_ns, load_interval_.to_ns) + 1, time.from_ns);
   }
   for (const Interval& outage : outages_) {
     look_around(outage.from_ns, outage.to_ns);
   }
-  for (const Step& step : steps_) look_around(step.ns, step.ns);
+  for (const Step& step : unserved_steps_) look_around(step.ns, step.ns);
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     const auto failed = [this](std::size_t at) {
       return at < calls_.size() && calls_[at].outcome != Outcome::kOk;
@@ -389,29 +396,29 @@ std::optional<ServiceAvailability::Window> ServiceAvailability::Worst(
   return worst;
 }
 
-std::vector<StreamAvailability> MeasureAvailability(const History& history,
-                                                    const LoadSpan& load,
-                                                    const GroupOf& group_of) {
+std::vector<StreamAvailability> MeasureAvailability(
+    const History& history, const LoadSpan& load,
+    const GroupOfKeyFn& group_of) {
   // The key is (group, is read), so the writes of a group come first.
   std::map<std::pair<std::uint32_t, bool>, std::vector<ClientCall>> calls;
   for (const Operation& op : history.ops()) {
-    if (!load.Holds(op.call_ns)) continue;
+    if (!load.Contains(op.call_ns)) continue;
     const std::uint32_t group = group_of ? group_of(op.key, op.call_ns) : 0;
     calls[{group, IsRead(op)}].push_back(
         {op.call_ns, op.return_ns, op.outcome, op.client});
   }
   for (const Scan& scan : history.scans()) {
-    if (!load.Holds(scan.call_ns)) continue;
+    if (!load.Contains(scan.call_ns)) continue;
     calls[{0, true}].push_back(
         {scan.call_ns, scan.return_ns, scan.outcome, scan.client});
   }
   for (const Transaction& txn : history.transactions()) {
-    if (!load.Holds(txn.call_ns)) continue;
+    if (!load.Contains(txn.call_ns)) continue;
     calls[{0, txn.ReadsOnly()}].push_back(
         {txn.call_ns, txn.return_ns, txn.outcome, txn.client});
   }
   for (const Exchange& call : history.exchanges()) {
-    if (!load.Holds(call.call_ns)) continue;
+    if (!load.Contains(call.call_ns)) continue;
     const Outcome outcome =
         WasServed(history, call) ? Outcome::kOk : call.outcome;
     calls[{0, call.ReadsOnly()}].push_back(
@@ -420,7 +427,7 @@ std::vector<StreamAvailability> MeasureAvailability(const History& history,
   std::vector<StreamAvailability> streams;
   for (auto& [stream, its_calls] : calls) {
     streams.push_back({.group = stream.first,
-                       .reads = stream.second,
+                       .is_read_stream = stream.second,
                        .service = ServiceAvailability(std::move(its_calls),
                                                       load, history.faults())});
   }
@@ -431,7 +438,7 @@ std::vector<StreamAvailability> MeasureAvailability(const History& history,
   return streams;
 }
 
-std::vector<Interval> FaultTimes(const History& history) {
+std::vector<Interval> FaultIntervals(const History& history) {
   std::vector<Interval> times;
   for (const FaultWindow& fault : history.faults()) {
     if (fault.effective) times.push_back({fault.start_ns, fault.stop_ns});
@@ -454,12 +461,12 @@ Latency MeasureLatency(const History& history, bool outside_faults,
                        const LoadSpan& load, std::int64_t timeout_ns) {
   constexpr std::int64_t kDayNs = 86'400'000'000'000;
   const std::vector<Interval> faults =
-      outside_faults ? FaultTimes(history) : std::vector<Interval>{};
+      outside_faults ? FaultIntervals(history) : std::vector<Interval>{};
   Latency latency;
   const auto add = [&](const auto& calls) {
     for (const auto& call : calls) {
       const std::int64_t to = std::min(call.return_ns, kNeverNs - 1) + 1;
-      if (load.Holds(call.call_ns) &&
+      if (load.Contains(call.call_ns) &&
           !OverlapsAny(faults, {call.call_ns, to})) {
         const bool gave_up = call.outcome != Outcome::kOk &&
                              call.return_ns < load.to &&

@@ -3,7 +3,7 @@
 //
 //   for (const StreamAvailability& one : MeasureAvailability(history, load)) {
 //     one.service.longest_wait().length();    // the worst outage
-//     one.service.TimeServed(load);           // share of the time
+//     one.service.TimeServedPpm(load);           // share of the time
 //     one.service.Available(load);            // share of time or operations
 //   }
 //
@@ -56,7 +56,7 @@ bool OverlapsAny(const std::vector<Interval>& times, const Interval& interval);
 struct LoadSpan {
   std::int64_t from = 0;
   std::int64_t to = kNeverNs;
-  bool Holds(std::int64_t call_ns) const {
+  bool Contains(std::int64_t call_ns) const {
     return call_ns >= from && call_ns < to;
   }
 };
@@ -101,70 +101,74 @@ class ServiceAvailability {
   // one counts, unless faults may have delayed them all.
   std::int64_t outage_threshold() const { return outage_threshold_; }
   // The interval from the first call to the end of the load.
-  const Interval& asked() const { return asked_; }
+  const Interval& load_interval() const { return load_interval_; }
 
   // Operations called in the interval.
-  Tally Calls(const Interval& interval) const;
+  Tally CountCalls(const Interval& interval) const;
   // Counts the operations that were pending in the interval. Tally::ok counts
   // those that were answered ok in the interval.
-  Tally Open(const Interval& interval) const;
+  Tally CountPendingCalls(const Interval& interval) const;
   // Share of the time outside outages.
-  std::uint32_t TimeServed(const Interval& interval) const;
+  std::uint32_t TimeServedPpm(const Interval& interval) const;
   // The minimum of the share of operations answered ok, the share of time
   // served and, if `by_client`, the share of the clients' time. Nullopt if no
   // client called or waited.
-  std::optional<std::uint32_t> Available(const Interval& interval,
-                                         bool by_client = true) const;
+  std::optional<std::uint32_t> AvailabilityPpm(const Interval& interval,
+                                               bool by_client = true) const;
   // Worst returns the time window of `length` with the lowest availability
   // during the load. The window may begin at any time, but must not overlap an
-  // interval of `without` (disjoint, sorted). A `length` longer than asked() is
-  // reduced to it. Returns nullopt if no such window had a call or an outage.
+  // interval of `without` (disjoint, sorted). A `length` longer than
+  // load_interval() is reduced to it. Returns nullopt if no such window had a
+  // call or an outage.
   struct Window {
     std::int64_t from_ns = 0;
-    std::uint32_t available = 0;
+    std::uint32_t availability_ppm = 0;
   };
-  std::optional<Window> Worst(std::int64_t length,
-                              const std::vector<Interval>& without,
-                              bool by_client = true) const;
+  std::optional<Window> WorstWindow(std::int64_t length,
+                                    const std::vector<Interval>& without,
+                                    bool by_client = true) const;
 
  private:
   void FindOutages(const std::vector<ClientCall>& calls);
   void RecordWait(const Interval& wait);
-  std::int64_t UnservedUntil(std::int64_t ns) const;
+  std::int64_t OutageTimeUntil(std::int64_t ns) const;
   void FindUnservedClients();
   // The time before `ns` in which a client was not served, on average.
   std::int64_t ClientUnservedUntil(std::int64_t ns) const;
 
-  // From `ns` until the next step, `unserved` clients were not served.
+  // From `ns` until the next step, `unserved_clients` clients were not served.
   struct Step {
     std::int64_t ns = 0;
-    std::int64_t unserved = 0;
-    std::int64_t before = 0;  // the unserved time of all clients before `ns`
+    std::int64_t unserved_clients = 0;
+    // The unserved time of all clients before `ns`.
+    std::int64_t unserved_ns_before = 0;
   };
-  std::vector<Step> steps_;
-  std::int64_t clients_ = 0;
+  std::vector<Step> unserved_steps_;
+  std::int64_t client_count_ = 0;
 
-  std::vector<ClientCall> calls_;         // sorted by call time
-  std::vector<std::uint32_t> ok_before_;  // successes among the first n calls
+  std::vector<ClientCall> calls_;  // sorted by call time
+  // Successes among the first n calls.
+  std::vector<std::uint32_t> ok_prefix_sums_;
   std::vector<Interval> outages_;
-  std::vector<std::int64_t> unserved_before_;  // length of the first n outages
+  // Length of the first n outages.
+  std::vector<std::int64_t> outage_prefix_sums_;
   Interval longest_wait_;
-  Interval asked_;
+  Interval load_interval_;
   std::int64_t outage_threshold_ = 0;
 };
 
 struct StreamAvailability {
-  std::uint32_t group = 0;  // replica group; for 0, see MeasureAvailability
-  bool reads = false;       // false: writes
+  std::uint32_t group = 0;      // replica group; for 0, see MeasureAvailability
+  bool is_read_stream = false;  // false: writes
   ServiceAvailability service;
   // True for the transactions and scans that use `group`, and may span others.
   // MeasureAvailability does not return such streams; sim/verdict/streams.h
   // does.
-  bool spanning = false;
+  bool may_span_groups = false;
 };
 
 // The group that owns a key at a time.
-using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
+using GroupOfKeyFn = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 
 // Returns one stream for the reads and one for the writes of each group, but no
 // stream without calls. Without `group_of`, all calls count in group 0. Scans
@@ -172,11 +176,11 @@ using GroupOf = std::function<std::uint32_t(KeyId key, std::int64_t ns)>;
 // groups. A scan or a read-only transaction is a read.
 std::vector<StreamAvailability> MeasureAvailability(
     const History& history, const LoadSpan& load = {},
-    const GroupOf& group_of = nullptr);
+    const GroupOfKeyFn& group_of = nullptr);
 
 // Returns the intervals in which an effective fault was active, disjoint and
 // sorted.
-std::vector<Interval> FaultTimes(const History& history);
+std::vector<Interval> FaultIntervals(const History& history);
 
 // How long clients waited. Calls that did not succeed can only raise a figure.
 // So timeouts count as slow calls, but quick refusals do not count as fast

@@ -5,19 +5,20 @@
 
 namespace wringer::reports {
 
-// Values below 2^kSubBits have a bucket each. For greater values, the index is
-// made of the position of the highest bit and the kSubBits bits after it.
-std::size_t Histogram::IndexOf(std::uint64_t value) {
-  constexpr std::uint64_t kLinear = std::uint64_t{1} << kSubBits;
+// Values below 2^kSubBucketBits have a bucket each. For greater values, the
+// index is made of the position of the highest bit and the kSubBucketBits bits
+// after it.
+std::size_t Histogram::BucketIndexOf(std::uint64_t value) {
+  constexpr std::uint64_t kLinear = std::uint64_t{1} << kSubBucketBits;
   if (value < kLinear) return value;
   const auto top = static_cast<unsigned>(std::bit_width(value)) - 1;
-  const unsigned shift = top - kSubBits;
+  const unsigned shift = top - kSubBucketBits;
   const std::uint64_t sub = (value >> shift) - kLinear;
   return (shift + 1) * kLinear + sub;
 }
 
 std::uint64_t Histogram::BucketLowerBound(std::size_t index) {
-  constexpr std::uint64_t kLinear = std::uint64_t{1} << kSubBits;
+  constexpr std::uint64_t kLinear = std::uint64_t{1} << kSubBucketBits;
   if (index < kLinear) return index;
   const std::uint64_t shift = index / kLinear - 1;
   return (index % kLinear + kLinear) << shift;
@@ -25,7 +26,7 @@ std::uint64_t Histogram::BucketLowerBound(std::size_t index) {
 
 void Histogram::Add(std::int64_t value) {
   value = std::max<std::int64_t>(value, 0);
-  const std::size_t index = IndexOf(static_cast<std::uint64_t>(value));
+  const std::size_t index = BucketIndexOf(static_cast<std::uint64_t>(value));
   if (index >= counts_.size()) counts_.resize(index + 1);
   ++counts_[index];
   min_ = count_ == 0 ? value : std::min(min_, value);

@@ -25,9 +25,9 @@ class Histogram {
   std::int64_t Quantile(std::uint32_t per_million) const;
 
  private:
-  static constexpr unsigned kSubBits = 6;
+  static constexpr unsigned kSubBucketBits = 6;
 
-  static std::size_t IndexOf(std::uint64_t value);
+  static std::size_t BucketIndexOf(std::uint64_t value);
   static std::uint64_t BucketLowerBound(std::size_t index);
 
   std::vector<std::uint64_t> counts_;  // grown to the largest index used

@@ -56,7 +56,7 @@ class ActiveTime {
 // Returns the sorted active times of the answers that count. An answer in a
 // pause counts only if it came at the usual speed. A slower one waited in a
 // queue, and a load without pauses would not have left time for it.
-std::vector<std::int64_t> CountedResponses(
+std::vector<std::int64_t> CountedResponseTimes(
     const std::vector<Interval>& answered, const ActiveTime& active) {
   // Soon after a pause, the queues are still short.
   std::vector<std::int64_t> early;
@@ -95,7 +95,7 @@ std::optional<Throughput> WorstThroughput(const History& history,
   std::vector<std::int64_t> calls;
   std::vector<Interval> answered;
   const auto add = [&](const auto& call) {  // Operation, Scan or Transaction
-    if (!load.Holds(call.call_ns)) return;
+    if (!load.Contains(call.call_ns)) return;
     calls.push_back(active.FromRunTime(call.call_ns));
     if (call.outcome != Outcome::kOk) return;
     answered.push_back({call.call_ns, call.return_ns});
@@ -105,7 +105,8 @@ std::optional<Throughput> WorstThroughput(const History& history,
   for (const Transaction& txn : history.transactions()) add(txn);
   for (const Exchange& call : history.exchanges()) add(call);
   absl::c_sort(calls);
-  const std::vector<std::int64_t> answers = CountedResponses(answered, active);
+  const std::vector<std::int64_t> answers =
+      CountedResponseTimes(answered, active);
   const std::int64_t end = active.FromRunTime(load.to);
   if (calls.empty() || calls.front() == end) return std::nullopt;
   length_ns = std::min(length_ns, end - calls.front());

@@ -35,9 +35,9 @@ class KnownDependencies {
         spare_edges_(kSpareEdges + kFewEdges * versions.reads().size()) {
     FindWrites();
     FindUpdates();
-    history_.lists ? LinkLists() : LinkRegisters();
+    history_.is_list_append ? LinkLists() : LinkRegisters();
     LinkStaleReadsOfSessions();
-    if (history_.real_time != RealTimeSource::kUnknown) LinkStaleReads();
+    if (history_.real_time_source != RealTimeSource::kUnknown) LinkStaleReads();
   }
 
   // Two transactions read the same version and then wrote the key. The graph
@@ -58,11 +58,12 @@ class KnownDependencies {
   void FindWrites() {
     for (std::uint32_t i = 0; i < history_.txns.size(); ++i) {
       const ForeignTxn& txn = history_.txns[i];
-      for (std::uint32_t j = 0; versions_.Committed(i) && j < txn.count; ++j) {
-        const TxnStep& step = history_.steps[txn.first + j];
+      for (std::uint32_t j = 0; versions_.Committed(i) && j < txn.step_count;
+           ++j) {
+        const TxnStep& step = history_.steps[txn.first_step + j];
         if (step.kind == TxnStep::Kind::kRead) continue;
         const Write write = versions_.WriteOf(step.key, step.value);
-        if (write.last) writes_[step.key].push_back(write);
+        if (write.is_final_write) writes_[step.key].push_back(write);
       }
     }
   }
@@ -77,11 +78,12 @@ class KnownDependencies {
   void FindUpdates() {
     absl::flat_hash_map<std::uint64_t, const Read*> first;  // by key and value
     for (const Read& read : versions_.reads()) {
-      if (read.wrong || WriteBy(read.txn, read.key) == nullptr) continue;
+      if (read.is_invalid || WriteBy(read.txn, read.key) == nullptr) continue;
       const std::uint64_t version = PackPair(read.key, read.value);
       updated_[PackPair(read.txn, read.key)] = &read;
       const auto [other, is_first] = first.try_emplace(version, &read);
-      if (is_first || other->second->count != read.count) continue;
+      if (is_first || other->second->element_count != read.element_count)
+        continue;
       if (lost_update) {
         ++lost_update->count;
         continue;
@@ -111,7 +113,7 @@ class KnownDependencies {
       writers = writers.subspan(0, kFewEdges);
     }
     for (const std::uint32_t txn : writers) {
-      if (txn != read.source) Link(read.txn, txn, EdgeKind::kRw, read.key);
+      if (txn != read.writer_txn) Link(read.txn, txn, EdgeKind::kRw, read.key);
     }
   }
 
@@ -126,23 +128,25 @@ class KnownDependencies {
         if (writer != kNoTxn) before = writer;
       }
       for (const Write& write : writes_[key]) {
-        if (write.place != ForeignVersions::kNeverRead) continue;
+        if (write.list_position != ForeignVersions::kNeverRead) continue;
         unread[key].push_back(write.txn);
         Link(before, write.txn, EdgeKind::kWw, key);
       }
     }
     for (const Read& read : versions_.reads()) {
-      if (!read.fits) continue;
-      Link(read.source, read.txn, EdgeKind::kWr, read.key);
-      if (read.wrong) continue;
+      if (!read.is_prefix_of_longest) continue;
+      Link(read.writer_txn, read.txn, EdgeKind::kWr, read.key);
+      if (read.is_invalid) continue;
       const auto longest = versions_.LongestList(read.key);
-      if (read.count == longest.size()) {
+      if (read.element_count == longest.size()) {
         LinkMissed(read, unread[read.key]);
         continue;
       }
       // If `next` is the source, the read saw only some of its appends (G1b).
-      const auto next = versions_.WriteOf(read.key, longest[read.count]).txn;
-      if (next != read.source) Link(read.txn, next, EdgeKind::kRw, read.key);
+      const auto next =
+          versions_.WriteOf(read.key, longest[read.element_count]).txn;
+      if (next != read.writer_txn)
+        Link(read.txn, next, EdgeKind::kRw, read.key);
     }
   }
 
@@ -156,25 +160,26 @@ class KnownDependencies {
         const auto update = updated_.find(PackPair(write.txn, key));
         const Read read = update == updated_.end() ? Read() : *update->second;
         after[PackPair(key, read.value)].push_back(write.txn);
-        Link(read.source, write.txn, EdgeKind::kWw, key);
+        Link(read.writer_txn, write.txn, EdgeKind::kWw, key);
       }
     }
     for (const Read& read : versions_.reads()) {
-      Link(read.source, read.txn, EdgeKind::kWr, read.key);
+      Link(read.writer_txn, read.txn, EdgeKind::kWr, read.key);
       const auto next = after.find(PackPair(read.key, read.value));
-      if (!read.wrong && next != after.end()) LinkMissed(read, next->second);
+      if (!read.is_invalid && next != after.end())
+        LinkMissed(read, next->second);
     }
   }
 
   // The next three functions link a stale read directly to the write that it
   // had to see. Other edges imply that too, but by a longer cycle.
   void LinkStale(const Read& read, std::uint32_t writer, TxnOrder order) {
-    if (writer == read.source) return;
-    if (history_.lists || read.source == kNoTxn) {
+    if (writer == read.writer_txn) return;
+    if (history_.is_list_append || read.writer_txn == kNoTxn) {
       return Link(read.txn, writer, EdgeKind::kRw, read.key);
     }
     graph_.Add({read.txn, writer, EdgeKind::kRw, order, read.key,
-                graph_.AddReason({read.source, writer, read.key, kNoTxn,
+                graph_.AddReason({read.writer_txn, writer, read.key, kNoTxn,
                                   LevelOf(TxnIsolation::kCausal, order)})});
   }
 
@@ -183,24 +188,27 @@ class KnownDependencies {
     for (std::uint32_t key = 0; key < writes_.size(); ++key) {
       for (const Write& write : writes_[key]) {
         const TxnTimes& times = graph_.times(write.txn);
-        if (times.ret == kNeverSeq) continue;
+        if (times.return_seq == kNeverSeq) continue;
         of_process[PackPair(times.process, key)].push_back(&write);
       }
     }
     for (const Read& read : versions_.reads()) {
       const std::uint32_t process = graph_.times(read.txn).process;
       const auto own = of_process.find(PackPair(process, read.key));
-      if (read.wrong || !read.fits || own == of_process.end()) continue;
+      if (read.is_invalid || !read.is_prefix_of_longest ||
+          own == of_process.end())
+        continue;
       const auto later =
           std::ranges::lower_bound(own->second, read.txn, {}, &Write::txn);
       if (later == own->second.begin()) continue;
       const Write& last = **(later - 1);
       const bool missed =
-          history_.lists ? last.place >= read.count
-                         : read.source == kNoTxn ||
-                               (read.source < last.txn &&
-                                graph_.times(read.source).process == process &&
-                                graph_.times(read.source).ret != kNeverSeq);
+          history_.is_list_append
+              ? last.list_position >= read.element_count
+              : read.writer_txn == kNoTxn ||
+                    (read.writer_txn < last.txn &&
+                     graph_.times(read.writer_txn).process == process &&
+                     graph_.times(read.writer_txn).return_seq != kNeverSeq);
       if (missed) LinkStale(read, last.txn, TxnOrder::kSession);
     }
   }
@@ -209,10 +217,10 @@ class KnownDependencies {
   // version was acknowledged or read.
   void LinkStaleReads() {
     std::vector<std::uint64_t> done;
-    for (const ForeignTxn& txn : history_.txns) done.push_back(txn.ret);
+    for (const ForeignTxn& txn : history_.txns) done.push_back(txn.return_seq);
     for (const Read& read : versions_.reads()) {
-      if (read.source == kNoTxn) continue;
-      done[read.source] = std::min(done[read.source], Return(read.txn));
+      if (read.writer_txn == kNoTxn) continue;
+      done[read.writer_txn] = std::min(done[read.writer_txn], Return(read.txn));
     }
     // By key, sorted: where a write is in that order, and who of it and the
     // later ones returned first.
@@ -221,9 +229,10 @@ class KnownDependencies {
     for (std::uint32_t key = 0; key < writes_.size(); ++key) {
       auto& sorted = newer[key];
       for (const Write& write : writes_[key]) {
-        sorted.emplace_back(
-            history_.lists ? write.place : history_.txns[write.txn].call,
-            write.txn);
+        sorted.emplace_back(history_.is_list_append
+                                ? write.list_position
+                                : history_.txns[write.txn].call_seq,
+                            write.txn);
       }
       absl::c_sort(sorted);
       for (std::size_t i = sorted.size(); i-- > 1;) {
@@ -233,23 +242,23 @@ class KnownDependencies {
       }
     }
     for (const Read& read : versions_.reads()) {
-      if (read.wrong || !read.fits) continue;
-      const std::uint64_t from = history_.lists ? read.count
-                                 : read.source == kNoTxn
+      if (read.is_invalid || !read.is_prefix_of_longest) continue;
+      const std::uint64_t from = history_.is_list_append ? read.element_count
+                                 : read.writer_txn == kNoTxn
                                      ? 0
-                                     : done[read.source] + 1;
+                                     : done[read.writer_txn] + 1;
       const auto first = absl::c_partition_point(
           newer[read.key],
           [from](const auto& one) { return one.first < from; });
       if (first != newer[read.key].end() &&
-          Return(first->second) < history_.txns[read.txn].call) {
+          Return(first->second) < history_.txns[read.txn].call_seq) {
         LinkStale(read, first->second, TxnOrder::kRealTime);
       }
     }
   }
 
   std::uint64_t Return(std::uint32_t txn) const {
-    return history_.txns[txn].ret;
+    return history_.txns[txn].return_seq;
   }
 
   const ForeignVersions& versions_;
@@ -268,7 +277,7 @@ class ForeignTxnChecker {
                     std::uint64_t budget)
       : history_(history),
         options_{level,
-                 history.real_time == RealTimeSource::kUnknown
+                 history.real_time_source == RealTimeSource::kUnknown
                      ? TxnOrder::kSession
                      : TxnOrder::kRealTime,
                  budget},
@@ -276,27 +285,29 @@ class ForeignTxnChecker {
         describer_(&versions_) {
     result_.name = TxnLevelName(level);
     result_.id = "transactions";
-    result_.method = history.lists ? "lists" : "registers";
+    result_.method = history.is_list_append ? "lists" : "registers";
   }
 
   absl::StatusOr<CheckResult> Run() {
-    if (absl::Status status = versions_.Find(); !status.ok()) return status;
+    if (absl::Status status = versions_.InferVersions(); !status.ok())
+      return status;
     for (const auto& [anomaly, wrong] : versions_.anomalous_reads()) {
       Add({anomaly, describer_.Explain(wrong)},
           anomaly == Anomaly::kLostWrite ? kLostWrite : kOneRead);
     }
-    DependencyGraph graph(Times(), options_.known);
+    DependencyGraph graph(Times(), options_.known_order);
     const std::size_t order_edges = graph.edges().size();
     const KnownDependencies known(versions_, &graph);
     result_.steps = graph.edges().size();
     const bool all_tried = AddCycles(known.lost_update, &graph);
     // Without a cycle, these levels hold for some order of the other writes.
     // Lists leave open only the order of appends that no read has seen.
-    verdicts_.Prove(LevelOf(TxnIsolation::kReadCommitted, options_.known));
+    verdicts_.Prove(
+        LevelOf(TxnIsolation::kReadCommitted, options_.known_order));
     for (const TxnOrder order : kTxnOrders) {
       const TxnLevel serial = LevelOf(TxnIsolation::kSerializable, order);
-      if (history_.lists && known.complete && all_tried &&
-          order <= options_.known && verdicts_.Open(serial)) {
+      if (history_.is_list_append && known.complete && all_tried &&
+          order <= options_.known_order && verdicts_.IsUndecided(serial)) {
         verdicts_.Prove(serial);
       }
     }
@@ -324,8 +335,8 @@ class ForeignTxnChecker {
           static_cast<std::uint32_t>(history_.processes.size() + i);
       const bool named = !history_.processes.Text(txn.process).empty();
       times.push_back(versions_.Committed(i)
-                          ? TxnTimes{named ? txn.process : alone, txn.call,
-                                     txn.ret, /*in_turn=*/true}
+                          ? TxnTimes{named ? txn.process : alone, txn.call_seq,
+                                     txn.return_seq, /*in_turn=*/true}
                           : TxnTimes{alone, 0, kNeverSeq});
       result_.coverage += txn.outcome == Outcome::kOk;
     }
@@ -338,7 +349,8 @@ class ForeignTxnChecker {
     constexpr std::uint64_t kMaxSteps = 5'000'000;
     bool all_tried = true;
     std::vector<Cycle> cycles = graph->FindCycles(kMaxSteps, &all_tried);
-    if (!cycles.empty()) graph->Count(options_.wanted, true, &cycles);
+    if (!cycles.empty())
+      graph->CountAnomalies(options_.requested_level, true, &cycles);
     if (lost_update) {
       std::erase_if(cycles, [](const Cycle& cycle) {
         return cycle.anomaly == Anomaly::kLostUpdate;
@@ -359,22 +371,22 @@ class ForeignTxnChecker {
     verdicts_.Refute(weakest);
     std::size_t effort = kind;
     if (kind == kCycle) {
-      effort += one.finding.picture.rows.size() +
+      effort += one.finding.diagram.rows.size() +
                 (OrderOf(weakest) == TxnOrder::kNone ? 0 : 2);
     }
     found_.emplace_back(effort, std::move(one));
   }
 
   void Summarize() {
-    result_.summary = CountOf(result_.coverage, "transaction");
+    result_.summary = PluralizedCount(result_.coverage, "transaction");
     StableSortBy(found_, [](const auto& one) {
       return std::pair(one.first, one.second.anomaly);
     });
     std::vector<std::string> allowed;
     for (auto& [effort, one] : found_) {
-      if (Forbids(options_.wanted, one.anomaly)) {
+      if (Forbids(options_.requested_level, one.anomaly)) {
         one.finding.AddSentence("Violated property: isolation level ",
-                                TxnLevelName(options_.wanted), ".");
+                                TxnLevelName(options_.requested_level), ".");
         result_.AddExample(std::move(one.finding));
       } else {
         allowed.push_back(
@@ -387,7 +399,8 @@ class ForeignTxnChecker {
       notes.push_back(absl::StrCat("found, but allowed at this level: ",
                                    absl::StrJoin(allowed, ", ")));
     }
-    if (const std::uint64_t count = versions_.unknown_sources(); count > 0) {
+    if (const std::uint64_t count = versions_.reads_without_writer();
+        count > 0) {
       notes.push_back(absl::StrCat(
           "reads of a value that no transaction in the history wrote: ",
           count));
@@ -401,15 +414,16 @@ class ForeignTxnChecker {
     LevelVerdicts sure;
     for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
       const auto level = TxnLevel(i);
-      if (verdicts_.Of(level) == CheckStatus::kViolated) sure.Refute(level);
-      if (verdicts_.Of(level) == CheckStatus::kHolds &&
+      if (verdicts_.StatusOf(level) == CheckStatus::kViolated)
+        sure.Refute(level);
+      if (verdicts_.StatusOf(level) == CheckStatus::kHolds &&
           !versions_.guessed_initial()) {
         sure.Prove(level);
       }
     }
     for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
       result_.levels.push_back(
-          {TxnLevelName(TxnLevel(i)), sure.Of(TxnLevel(i))});
+          {TxnLevelName(TxnLevel(i)), sure.StatusOf(TxnLevel(i))});
     }
     const auto names = [&sure](CheckStatus status) {
       return absl::StrJoin(sure.LevelsToReport(status), ", ",
@@ -419,7 +433,7 @@ class ForeignTxnChecker {
     };
     std::vector<std::string>& notes = result_.notes;
     // The first note is shown as the reason for an inconclusive check.
-    if (sure.Open(options_.wanted)) {
+    if (sure.IsUndecided(options_.requested_level)) {
       result_.status = CheckStatus::kInconclusive;
       notes.push_back(UndecidedReason());
     }
@@ -439,7 +453,7 @@ class ForeignTxnChecker {
                           "value, pass --initial ",
                           text);
     }
-    if (OrderOf(options_.wanted) > options_.known) {
+    if (OrderOf(options_.requested_level) > options_.known_order) {
       return "the history has no real-time order; use --order session";
     }
     return "not proven: the search for an order of the writes ended early; try "

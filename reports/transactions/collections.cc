@@ -27,8 +27,8 @@ namespace {
 using AnomalyKind = ElementAnomaly::Kind;
 using CallKind = CollectionCall::Kind;
 
-constexpr Slice kNames[] = {"bank", "set", "counter", "queue",
-                            "linearizable set"};
+constexpr Slice kCollectionNames[] = {"bank", "set", "counter", "queue",
+                                      "linearizable set"};
 
 std::string TextOf(const ForeignCall& call) {
   constexpr std::size_t kMax = 120;
@@ -45,7 +45,7 @@ class CollectionChecker {
   CollectionChecker(absl::Span<const ForeignCall> calls, Collection collection,
                     std::optional<std::int64_t> initial)
       : calls_(calls), collection_(collection), initial_(initial) {
-    result_.name = std::string(kNames[std::size_t(collection)]);
+    result_.name = std::string(kCollectionNames[std::size_t(collection)]);
     result_.id = absl::StrReplaceAll(result_.name, {{" ", "-"}});
     result_.method = "counts";
   }
@@ -71,9 +71,9 @@ class CollectionChecker {
     result_.coverage = calls_.size();
     result_.steps = calls_.size();
     if (result_.summary.empty()) {
-      result_.summary = CountOf(calls_.size(), "operation");
+      result_.summary = PluralizedCount(calls_.size(), "operation");
     }
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -156,7 +156,7 @@ class CollectionChecker {
           "the sum of all accounts never changes");
     }
     CheckAccounts();
-    result_.summary = CountOf(reads, "read") + " of all accounts";
+    result_.summary = PluralizedCount(reads, "read") + " of all accounts";
     if (reads == 0) SetUntested("no account was read", &result_);
     if (initial_ || !total) return absl::OkStatus();
     if (reads == 1)
@@ -259,13 +259,14 @@ class CollectionChecker {
     for (const ForeignCall& call : calls_) {
       const auto* const name = absl::c_find(names, call.f);
       if (name == names.end()) return UnknownFunctionError(call);
-      CollectionCall& one = all.emplace_back(CollectionCall{
-          CallKind(name - names.begin()), call.outcome, call.call, call.ret});
+      CollectionCall& one = all.emplace_back(
+          CollectionCall{CallKind(name - names.begin()), call.outcome,
+                         call.call_seq, call.return_seq});
       if (one.kind == CallKind::kRead && one.ok()) last_read = all.size() - 1;
       const absl::Status converted = ConvertValue(call, &one);
       if (!converted.ok()) return converted;
     }
-    if (last_read != kNoCall) all[last_read].final = true;
+    if (last_read != kNoCall) all[last_read].is_final = true;
     return all;
   }
 
@@ -297,7 +298,8 @@ class CollectionChecker {
   absl::Status CheckSetModel() {
     const auto calls = Convert({"add", "read"});
     if (!calls.ok()) return calls.status();
-    const auto last = absl::c_find_if(*calls, [](auto& c) { return c.final; });
+    const auto last =
+        absl::c_find_if(*calls, [](auto& c) { return c.is_final; });
     if (last == calls->end()) {
       NoteLateAdds(0, {});
       SetUntested("the set was never read", &result_);
@@ -315,9 +317,9 @@ class CollectionChecker {
     for (const CollectionCall& call : *calls) {
       if (call.kind == CallKind::kAdd) added.insert(call.elements.front());
     }
-    result_.summary =
-        absl::StrCat(CountOf(added.size(), "add"), " attempted, ",
-                     CountOf(found.size(), "element"), " in the last read");
+    result_.summary = absl::StrCat(
+        PluralizedCount(added.size(), "add"), " attempted, ",
+        PluralizedCount(found.size(), "element"), " in the last read");
     if (found.empty()) SetUntested("nothing was added before a read", &result_);
     return absl::OkStatus();
   }
@@ -332,11 +334,11 @@ class CollectionChecker {
     bool read_failed = false;
     for (const ForeignCall& call : calls_) {
       if (call.f == "read") {
-        read_failed |= call.call > first_return;
-      } else if (call.outcome == Outcome::kOk && call.ret > last_call &&
+        read_failed |= call.call_seq > first_return;
+      } else if (call.outcome == Outcome::kOk && call.return_seq > last_call &&
                  !found.contains(EdnText(call.value))) {
         ++late;
-        first_return = std::min(first_return, call.ret);
+        first_return = std::min(first_return, call.return_seq);
       }
     }
     if (late == 0) return;
@@ -392,14 +394,15 @@ class CollectionChecker {
     std::int64_t start = initial_.value_or(0);
     // A read before the first add shows the initial value.
     if (!initial_ && !reads.empty() &&
-        reads[0].possible.low == reads[0].possible.high) {
+        reads[0].possible_sums.low == reads[0].possible_sums.high) {
       start = (*calls)[reads[0].call].number;
     }
     for (const CounterRead& read : reads) {
-      const SumRange allowed{start + read.fresh.low, start + read.fresh.high};
+      const SumRange allowed{start + read.fresh_sums.low,
+                             start + read.fresh_sums.high};
       const absl::int128 sum = (*calls)[read.call].number;
       if (allowed.Has(sum)) continue;
-      Add(read.possible.Has(sum - start) ? "stale-read" : "wrong-sum",
+      Add(read.possible_sums.Has(sum - start) ? "stale-read" : "wrong-sum",
           &calls_[read.call],
           allowed.low == allowed.high
               ? absl::StrFormat("The expected value is %d.", allowed.low)
@@ -407,7 +410,7 @@ class CollectionChecker {
                                 allowed.low, allowed.high),
           "a read includes all earlier adds and no later adds");
     }
-    result_.summary = CountOf(reads.size(), "read") + " of the counter";
+    result_.summary = PluralizedCount(reads.size(), "read") + " of the counter";
     if (start != initial_.value_or(0)) {
       if (result_.holds()) result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(absl::StrCat(
@@ -429,13 +432,14 @@ class CollectionChecker {
     const auto calls = Convert({"enqueue", "drain", "dequeue"});
     if (!calls.ok()) return calls.status();
     const QueueAnalysis facts = AnalyzeQueue(*calls);
-    if (facts.missing > 0 && facts.unknown_dequeues > 0) {
+    if (facts.missing_count > 0 && facts.unknown_dequeues > 0) {
       result_.notes.push_back(absl::StrCat(
-          "missing elements: ", facts.missing,
+          "missing elements: ", facts.missing_count,
           "; dequeues without a response, which may have removed one each: ",
           facts.unknown_dequeues));
     }
-    if (facts.missing > facts.unknown_dequeues && facts.unknown_drains > 0) {
+    if (facts.missing_count > facts.unknown_dequeues &&
+        facts.unknown_drains > 0) {
       result_.status = CheckStatus::kInconclusive;
       result_.notes.push_back(
           "elements are missing, but a drain without a response may have "
@@ -459,12 +463,14 @@ class CollectionChecker {
             "a queue returns only elements that were enqueued");
       }
     }
-    result_.summary = CountOf(facts.dequeued, "element") + " dequeued";
-    if (facts.drained == kNoCall) {
+    result_.summary =
+        PluralizedCount(facts.dequeued_count, "element") + " dequeued";
+    if (facts.last_final_call == kNoCall) {
       result_.notes.push_back(
           "the history has no drain, so lost elements cannot be detected");
     }
-    if (facts.dequeued == 0) SetUntested("nothing was dequeued", &result_);
+    if (facts.dequeued_count == 0)
+      SetUntested("nothing was dequeued", &result_);
     return absl::OkStatus();
   }
 
@@ -475,7 +481,7 @@ class CollectionChecker {
 };
 
 // Adds the result of one key to `*all`, which keeps the worst status.
-void Merge(Slice key, CheckResult one, CheckResult* all) {
+void MergeKeyResult(Slice key, CheckResult one, CheckResult* all) {
   constexpr CheckStatus kWorstFirst[] = {
       CheckStatus::kViolated, CheckStatus::kInconclusive, CheckStatus::kHolds,
       CheckStatus::kNotApplicable};
@@ -491,7 +497,7 @@ void Merge(Slice key, CheckResult one, CheckResult* all) {
                  at, absl::StrCat("key ", PrintableText(key), ": ", note));
   }
   for (Finding& finding : one.findings) all->AddExample(std::move(finding));
-  Finish(all);
+  SortAndTrimFindings(all);
 }
 
 absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
@@ -500,7 +506,7 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
   if (calls.empty() || calls[0].key.empty()) {
     return CollectionChecker(calls, collection, initial).Run();
   }
-  const std::string name(kNames[std::size_t(collection)]);
+  const std::string name(kCollectionNames[std::size_t(collection)]);
   CheckResult all{.name = name,
                   .id = absl::StrReplaceAll(name, {{" ", "-"}}),
                   .status = CheckStatus::kNotApplicable,
@@ -515,7 +521,7 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
         CollectionChecker({&calls[begin], end - begin}, collection, initial)
             .Run();
     if (!one.ok()) return one;
-    Merge(calls[begin].key, *std::move(one), &all);
+    MergeKeyResult(calls[begin].key, *std::move(one), &all);
   }
   constexpr std::size_t kMaxNotes = 8;
   if (const std::size_t count = all.notes.size(); count > kMaxNotes + 1) {
@@ -523,18 +529,19 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
     all.notes.push_back(absl::StrCat(count - kMaxNotes, " more notes"));
   }
   all.summary = absl::StrCat(keys, keys == 1 ? " key, " : " keys, ",
-                             CountOf(calls.size(), "operation"));
+                             PluralizedCount(calls.size(), "operation"));
   return all;
 }
 
 }  // namespace
 
 bool ParseCollection(Slice name, Collection* out) {
-  const auto* const end = &kNames[std::size_t(Collection::kLinearizableSet)];
-  const auto* const found =
-      std::find(std::begin(kNames), end, name == "set-full" ? "set" : name);
+  const auto* const end =
+      &kCollectionNames[std::size_t(Collection::kLinearizableSet)];
+  const auto* const found = std::find(std::begin(kCollectionNames), end,
+                                      name == "set-full" ? "set" : name);
   if (found == end) return false;
-  *out = Collection(found - std::begin(kNames));
+  *out = Collection(found - std::begin(kCollectionNames));
   return true;
 }
 
@@ -544,7 +551,7 @@ absl::StatusOr<CheckResult> CheckCollection(
   absl::StatusOr<CheckResult> result =
       CheckEachKey(history.calls, collection, initial);
   if (!result.ok()) return result;
-  if (history.real_time == RealTimeSource::kUnknown &&
+  if (history.real_time_source == RealTimeSource::kUnknown &&
       collection != Collection::kBank) {
     MakeInconclusive(&*result);
   }

@@ -24,8 +24,9 @@ class LevelDecider {
         describer_(words),
         options_(options),
         verdicts_(*verdicts),
-        budget_(options.budget > 0 ? options.budget
-                                   : 5'000'000 + 200 * history_.txns.size()) {}
+        budget_(options.step_budget > 0
+                    ? options.step_budget
+                    : 5'000'000 + 200 * history_.txns.size()) {}
 
   std::vector<FoundAnomaly> Run() {
     constexpr TxnOrder kStrongestFirst[] = {
@@ -48,7 +49,8 @@ class LevelDecider {
 
  private:
   bool Open(TxnLevel level) const {
-    return OrderOf(level) <= options_.known && verdicts_.Open(level);
+    return OrderOf(level) <= options_.known_order &&
+           verdicts_.IsUndecided(level);
   }
 
   // Transactions that were not committed get no reads and writes, but stay, so
@@ -58,17 +60,19 @@ class LevelDecider {
     for (std::uint32_t i = 0; i < history_.txns.size(); ++i) {
       txns_.push_back({.times = graph_.times(i)});
       const ForeignTxn& txn = history_.txns[i];
-      for (std::uint32_t j = 0; versions_.Committed(i) && j < txn.count; ++j) {
-        const TxnStep& step = history_.steps[txn.first + j];
+      for (std::uint32_t j = 0; versions_.Committed(i) && j < txn.step_count;
+           ++j) {
+        const TxnStep& step = history_.steps[txn.first_step + j];
         if (step.kind == TxnStep::Kind::kRead) continue;
         const auto write = versions_.WriteOf(step.key, step.value);
-        if (!write.last) continue;
+        if (!write.is_final_write) continue;
         txns_[i].writes.push_back(step.key);
-        if (history_.lists) places_[PackPair(i, step.key)] = write.place;
+        if (history_.is_list_append)
+          places_[PackPair(i, step.key)] = write.list_position;
       }
     }
     for (const ForeignVersions::Read& read : versions_.reads()) {
-      txns_[read.txn].reads.push_back({read.key, read.source});
+      txns_[read.txn].reads.push_back({read.key, read.writer_txn});
     }
     for (std::uint32_t key = 0; key < history_.keys.size(); ++key) {
       std::uint32_t before = kNoTxn;
@@ -96,7 +100,7 @@ class LevelDecider {
     DependencyGraph graph = graph_;
     const ForcedOrder forced =
         DeriveForcedOrder(Txns(), keys, level, 10 * budget_, &graph);
-    const Anomaly widest = Variant(
+    const Anomaly widest = AnomalyVariant(
         snapshot ? Anomaly::kGNonadjacent : Anomaly::kG2, OrderOf(level));
     if (forced.cyclic) {
       std::optional<Cycle> cycle = graph.FindCycle(level, forced.round);
@@ -106,7 +110,7 @@ class LevelDecider {
         return edge.kind == EdgeKind::kRw;
       });
       cycle->anomaly = snapshot && missed <= 1
-                           ? Variant(Anomaly::kGSingle, OrderOf(level))
+                           ? AnomalyVariant(Anomaly::kGSingle, OrderOf(level))
                            : widest;
       return Refute(cycle->anomaly, ExplainCycle(*cycle, describer_, &graph));
     }
@@ -114,14 +118,15 @@ class LevelDecider {
         FindSerialOrder(Txns(), keys, level, forced.hints, budget_);
     if (order.result == SerialOrder::Result::kFound) verdicts_.Prove(level);
     if (order.result == SerialOrder::Result::kNone) {
-      Refute(widest, ExplainNoOrder(widest, order.stuck));
+      Refute(widest, ExplainNoOrder(widest, order.dead_end_txns));
     }
   }
 
   void DecideVisibility(TxnLevel level) {
     if (!Open(level)) return;
-    const bool wanted = IsolationOf(options_.wanted) <= TxnIsolation::kCausal &&
-                        Implies(options_.wanted, level);
+    const bool wanted =
+        IsolationOf(options_.requested_level) <= TxnIsolation::kCausal &&
+        Implies(options_.requested_level, level);
     const std::uint64_t budget = wanted ? 100 * budget_ : budget_ / 4;
     const std::uint64_t edges =
         graph_.edges().size() + history_.elements.size();
@@ -141,7 +146,7 @@ class LevelDecider {
     if (!result.cycle) return;
     // Above causal, another anomaly has refuted the wanted level already, or it
     // is this one under its usual name.
-    if (!wanted && !verdicts_.Open(options_.wanted)) {
+    if (!wanted && !verdicts_.IsUndecided(options_.requested_level)) {
       return verdicts_.Refute(level);
     }
     Refute(result.cycle->anomaly,
@@ -161,11 +166,11 @@ class LevelDecider {
     Explanation text(&describer_);
     std::uint32_t key = 0;
     for (const std::uint32_t txn : shown) {
-      text.Name(txn);
+      text.TxnName(txn);
       for (const std::size_t step : describer_.Steps(txn)) {
         if (uses[history_.steps[step].key] < 2) continue;
         key = history_.steps[step].key;
-        text.Show(txn, step);
+        text.ShowStep(txn, step);
       }
     }
     text.AddSentence(

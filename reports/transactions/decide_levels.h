@@ -25,9 +25,11 @@ struct FoundAnomaly {
 };
 
 struct DecideOptions {
-  TxnLevel wanted = TxnLevel::kStrict;   // gets more effort than the others
-  TxnOrder known = TxnOrder::kRealTime;  // stronger orders stay open
-  std::uint64_t budget = 0;  // steps of each search; 0: by the history's size
+  // Gets more effort than the others.
+  TxnLevel requested_level = TxnLevel::kStrict;
+  TxnOrder known_order = TxnOrder::kRealTime;  // stronger orders stay open
+  // Steps of each search; 0: by the history's size.
+  std::uint64_t step_budget = 0;
 };
 
 // Decides the open levels of `*verdicts` that its budgets allow, and returns

@@ -36,8 +36,8 @@ enum class EdgeKind : std::uint8_t {
 
 struct TxnTimes {
   std::uint32_t process = 0;
-  std::uint64_t call = 0;
-  std::uint64_t ret = 0;  // kNeverSeq: it never returned
+  std::uint64_t call_seq = 0;
+  std::uint64_t return_seq = 0;  // kNeverSeq: it never returned
   // True if the process makes one transaction at a time. Its order is then
   // known even if a coarse clock lets its transactions overlap.
   bool sequential = false;
@@ -48,11 +48,13 @@ struct Dependency {
   std::uint32_t from = 0;
   std::uint32_t to = 0;
   EdgeKind kind = EdgeKind::kWw;
-  TxnOrder needs = TxnOrder::kNone;  // only levels with this order have it
-  std::uint32_t key = 0;             // unused for kProcess and kRealtime
-  std::uint32_t reason = 0;  // from AddReason; 0: the history shows it directly
+  // Only levels with this order have it.
+  TxnOrder required_order = TxnOrder::kNone;
+  std::uint32_t key = 0;  // unused for kProcess and kRealtime
+  // From AddReason; 0: the history shows it directly.
+  std::uint32_t reason_id = 0;
 
-  bool IsOrder() const { return kind >= EdgeKind::kProcess; }
+  bool IsSessionOrRealTime() const { return kind >= EdgeKind::kProcess; }
 };
 
 // Why one write of a key is older than another, if no read shows that. Either
@@ -63,14 +65,15 @@ struct WriteOrder {
   std::uint32_t key = 0;
   std::uint32_t reader = kNoTxn;
   TxnLevel level = TxnLevel::kStrict;  // it holds at this level
-  std::uint32_t round = 1;  // it rests only on reasons of earlier rounds
+  // It rests only on reasons of earlier rounds.
+  std::uint32_t inference_round = 1;
 };
 
 struct Cycle {
   Anomaly anomaly = Anomaly::kG0;
   std::vector<Dependency> edges{};  // each begins where the one before it ends
-  std::uint64_t count = 1;          // see DependencyGraph::Count
-  bool counted_all = false;
+  std::uint64_t count = 1;          // see DependencyGraph::CountAnomalies
+  bool count_is_complete = false;
 };
 
 class DependencyGraph {
@@ -100,7 +103,8 @@ class DependencyGraph {
   // it meets. One wrong read can be part of thousands of cycles. So the count
   // takes short cycles first, blames one transaction of each, and goes on
   // without the edges of that transaction.
-  void Count(TxnLevel level, bool add_kinds, std::vector<Cycle>* cycles);
+  void CountAnomalies(TxnLevel level, bool add_kinds,
+                      std::vector<Cycle>* cycles);
 
   // Returns a short cycle that `level` forbids, through an edge with a reason
   // of `round`; with 0, through any edge.
@@ -112,34 +116,37 @@ class DependencyGraph {
   // The path from the older writer to the newer one, or to its reader.
   std::vector<Dependency> PathOf(const WriteOrder& reason);
 
-  std::size_t transactions() const { return txns_.size(); }
-  std::size_t nodes() const { return nodes_; }  // with the time nodes
+  std::size_t txn_count() const { return txns_.size(); }
+  std::size_t node_count() const { return node_count_; }  // with the time nodes
   const TxnTimes& times(std::uint32_t txn) const { return txns_[txn]; }
   const std::vector<Dependency>& edges() const { return edges_; }
 
  private:
   // What a cycle must look like.
   struct CyclePattern {
-    std::optional<EdgeKind>
-        first_edge{};  // its first edge; any dependency if unset
-    bool ww = true;    // it may have other edges of these kinds
-    bool wr = true;
+    // Its first edge; any dependency if unset.
+    std::optional<EdgeKind> first_edge{};
+    bool allows_ww = true;  // it may have other edges of these kinds
+    bool allows_wr = true;
     enum class Rw : std::uint8_t { kNone, kNonAdjacent, kAny } rw = Rw::kNone;
     TxnOrder order = TxnOrder::kNone;
-    std::uint32_t first_round = 0;  // the first edge is of this round or later
-    std::uint32_t rounds = kNoTxn;  // the others are of rounds below this one
+    // The first edge is of this round or later.
+    std::uint32_t first_edge_min_round = 0;
+    // The others are of rounds below this one.
+    std::uint32_t round_limit = kNoTxn;
   };
 
   static CyclePattern PatternOfLevel(TxnLevel level);
   static std::vector<CyclePattern> AnomalyPatterns();
   static Cycle Classify(std::vector<Dependency> edges);
 
-  void AddSessions();
-  void AddRealTime();
+  void AddSessionEdges();
+  void AddRealTimeEdges();
   // Sorts the edges, and resets the components and the excluded nodes.
-  void Prepare();
-  absl::Span<const Dependency> From(std::uint32_t node) const {
-    return {edges_.data() + first_[node], first_[node + 1] - first_[node]};
+  void PrepareSearch();
+  absl::Span<const Dependency> OutgoingEdges(std::uint32_t node) const {
+    return {edges_.data() + edge_offsets_[node],
+            edge_offsets_[node + 1] - edge_offsets_[node]};
   }
   bool Allows(const CyclePattern& shape, const Dependency& edge) const;
   // True if `edge` can be the first edge of a cycle.
@@ -160,34 +167,35 @@ class DependencyGraph {
                                             const Dependency& edge);
   // The shortest cycle of `shape` that begins with `start`; empty unless it has
   // fewer than `below` edges.
-  std::vector<Dependency> FindThrough(const CyclePattern& shape,
-                                      const Dependency& start,
-                                      std::size_t below);
-  std::vector<Dependency> Collect(const Dependency& start,
-                                  const Dependency& closing,
-                                  std::uint64_t last) const;
+  std::vector<Dependency> FindShortestCycle(const CyclePattern& shape,
+                                            const Dependency& start,
+                                            std::size_t below);
+  std::vector<Dependency> ReconstructCycle(const Dependency& start,
+                                           const Dependency& closing,
+                                           std::uint64_t last) const;
   std::vector<Dependency> CycleOfPatternThrough(const CyclePattern& shape,
                                                 const Dependency& edge);
   std::vector<Dependency> FindPattern(const CyclePattern& shape);
-  void Tally(std::vector<Dependency> edges, TxnLevel level, bool add_kinds,
-             std::vector<Cycle>* cycles);
-  bool IsTime(std::uint32_t node) const { return node >= txns_.size(); }
+  void RecordCycle(std::vector<Dependency> edges, TxnLevel level,
+                   bool add_kinds, std::vector<Cycle>* cycles);
+  bool IsTimeNode(std::uint32_t node) const { return node >= txns_.size(); }
 
   std::vector<TxnTimes> txns_;
-  TxnOrder known_;
-  std::size_t nodes_ = 0;
-  std::vector<Dependency> edges_;     // by `from` after Prepare
-  std::vector<std::uint32_t> first_;  // index of each node's first edge
-  std::vector<WriteOrder> reasons_;   // number 0 has round 0
+  TxnOrder known_order_;
+  std::size_t node_count_ = 0;
+  std::vector<Dependency> edges_;            // by `from` after PrepareSearch
+  std::vector<std::uint32_t> edge_offsets_;  // index of each node's first edge
+  std::vector<WriteOrder> reasons_;          // number 0 has round 0
   std::vector<std::uint32_t> component_;
   std::vector<bool> excluded_;  // blamed nodes, and those outside all cycles
   std::uint64_t steps_left_ = 0;
   // The next three vectors are indexed by search state. The state is node * 2,
   // plus 1 if the node was reached over an rw edge.
-  std::vector<std::uint32_t> seen_;  // the last search that reached the state
+  std::vector<std::uint32_t>
+      visited_in_search_;  // the last search that reached the state
   std::vector<std::uint32_t> parent_edge_;
   std::vector<std::uint64_t> parent_state_;
-  std::uint32_t search_ = 0;
+  std::uint32_t search_id_ = 0;
 };
 
 }  // namespace wringer::reports

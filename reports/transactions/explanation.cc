@@ -24,21 +24,21 @@ class CycleExplainer {
   Finding Explain(const Cycle& cycle) {
     std::vector<Dependency> edges = cycle.edges;
     // Two transactions are easiest to follow in time order.
-    const bool sequential = edges.size() == 2 && edges[1].IsOrder();
+    const bool sequential = edges.size() == 2 && edges[1].IsSessionOrRealTime();
     if (sequential) std::swap(edges[0], edges[1]);
     const auto shown = absl::MakeConstSpan(edges).subspan(0, kEdgesShown);
-    for (const Dependency& edge : shown) text_.Name(edge.from);
+    for (const Dependency& edge : shown) text_.TxnName(edge.from);
     for (const Dependency& edge : shown) {
       const std::string why = ExplainEdge(edge, /*supports=*/false);
-      text_.AddSentence(text_.Name(edge.from), " comes before ",
-                        text_.Name(edge.to), ": ", why, ".");
+      text_.AddSentence(text_.TxnName(edge.from), " comes before ",
+                        text_.TxnName(edge.to), ": ", why, ".");
     }
     if (edges.size() > shown.size()) {
       text_.AddSentence(edges.size() - shown.size(),
                         edges.size() - shown.size() == 1
                             ? " more dependency leads from "
                             : " more dependencies lead from ",
-                        text_.Name(shown.back().to), " back to T1.");
+                        text_.TxnName(shown.back().to), " back to T1.");
     }
     ExplainReasons();
     const Slice name = AnomalyName(cycle.anomaly);
@@ -54,16 +54,17 @@ class CycleExplainer {
     Finding finding = text_.Finish(cycle.anomaly, cycle.edges[0].key);
     if (stale) finding.title = "a stale read";
     finding.count = cycle.count;
-    finding.counted_all = cycle.counted_all;
+    finding.counted_all = cycle.count_is_complete;
     return finding;
   }
 
  private:
   std::string ExplainEdge(const Dependency& edge, bool supports) {
-    if (edge.reason != 0 && !absl::c_linear_search(reasons_, edge.reason)) {
-      reasons_.push_back(edge.reason);
+    if (edge.reason_id != 0 &&
+        !absl::c_linear_search(reasons_, edge.reason_id)) {
+      reasons_.push_back(edge.reason_id);
     }
-    return text_.Edge(edge, supports);
+    return text_.DrawEdge(edge, supports);
   }
 
   // Telling a reason may add others to `reasons_`.
@@ -79,21 +80,21 @@ class CycleExplainer {
 
   void ExplainReason(WriteOrder reason) {
     const std::vector<Dependency> path = graph_->PathOf(reason);
-    const std::string older = text_.Name(reason.older);
-    const std::string newer = text_.Name(reason.newer);
+    const std::string older = text_.TxnName(reason.older);
+    const std::string newer = text_.TxnName(reason.newer);
     const TxnDescriber::Link writes =
         describer_.LinkOf({reason.older, reason.newer, EdgeKind::kWw,
                            TxnOrder::kNone, reason.key},
                           older, newer);
-    text_.Show(reason.older, writes.from_step);
-    text_.Show(reason.newer, writes.to_step);
+    text_.ShowStep(reason.older, writes.from_step);
+    text_.ShowStep(reason.newer, writes.to_step);
     std::string because = absl::StrCat(older, " comes before ", newer);
     if (reason.reader != kNoTxn) {
       because = absl::StrCat(
-          text_.Edge({reason.newer, reason.reader, EdgeKind::kWr,
-                      TxnOrder::kNone, reason.key},
-                     /*supports=*/true),
-          ", and ", older, " comes before ", text_.Name(reason.reader));
+          text_.DrawEdge({reason.newer, reason.reader, EdgeKind::kWr,
+                          TxnOrder::kNone, reason.key},
+                         /*supports=*/true),
+          ", and ", older, " comes before ", text_.TxnName(reason.reader));
     } else if (IsolationOf(reason.level) == TxnIsolation::kSnapshot &&
                !path.empty() &&
                (path.front().kind == EdgeKind::kRw ||
@@ -127,25 +128,25 @@ std::size_t Explanation::RowOf(std::uint32_t txn) {
   const auto row = std::size_t(absl::c_find(txns_, txn) - txns_.begin());
   if (row == txns_.size()) {
     txns_.push_back(txn);
-    shown_.emplace_back();
+    shown_steps_.emplace_back();
   }
   return row;
 }
 
-std::string Explanation::Name(std::uint32_t txn) {
+std::string Explanation::TxnName(std::uint32_t txn) {
   return absl::StrCat("T", RowOf(txn) + 1);
 }
 
-void Explanation::Show(std::uint32_t txn, std::size_t step) {
+void Explanation::ShowStep(std::uint32_t txn, std::size_t step) {
   const std::size_t row = RowOf(txn);
-  if (step != kWholeTxn) shown_[row].insert(step);
+  if (step != kWholeTxn) shown_steps_[row].insert(step);
 }
 
-void Explanation::Arrow(std::uint32_t from, std::size_t from_step,
-                        std::uint32_t to, std::size_t to_step,
-                        std::string label, TxnDiagram::Arrow::Kind kind) {
-  Show(from, from_step);
-  Show(to, to_step);
+void Explanation::AddArrow(std::uint32_t from, std::size_t from_step,
+                           std::uint32_t to, std::size_t to_step,
+                           std::string label, TxnDiagram::Arrow::Kind kind) {
+  ShowStep(from, from_step);
+  ShowStep(to, to_step);
   const TxnDiagram::Arrow arrow{
       {RowOf(from), from_step}, {RowOf(to), to_step}, std::move(label), kind};
   const bool drawn = absl::c_any_of(arrows_, [&](const auto& other) {
@@ -154,12 +155,12 @@ void Explanation::Arrow(std::uint32_t from, std::size_t from_step,
   if (!drawn) arrows_.push_back(arrow);
 }
 
-std::string Explanation::Edge(const Dependency& edge, bool supports) {
+std::string Explanation::DrawEdge(const Dependency& edge, bool supports) {
   constexpr const char* kLabels[] = {"is older than (ww)", "was read by (wr)",
                                      "missed (rw)", "same client, before",
                                      "ended before"};
-  const std::string from = Name(edge.from);
-  const std::string to = Name(edge.to);
+  const std::string from = TxnName(edge.from);
+  const std::string to = TxnName(edge.to);
   TxnDescriber::Link link{kWholeTxn, kWholeTxn};
   if (edge.kind == EdgeKind::kProcess) {
     link.why = absl::StrCat("the same client began ", to, " after ", from,
@@ -170,11 +171,11 @@ std::string Explanation::Edge(const Dependency& edge, bool supports) {
     link = describer_.LinkOf(edge, from, to);
   }
   using Kind = TxnDiagram::Arrow::Kind;
-  Arrow(edge.from, link.from_step, edge.to, link.to_step,
-        kLabels[std::size_t(edge.kind)],
-        supports                     ? Kind::kSupport
-        : edge.kind == EdgeKind::kRw ? Kind::kWrong
-                                     : Kind::kBefore);
+  AddArrow(edge.from, link.from_step, edge.to, link.to_step,
+           kLabels[std::size_t(edge.kind)],
+           supports                     ? Kind::kEvidence
+           : edge.kind == EdgeKind::kRw ? Kind::kWrong
+                                        : Kind::kBefore);
   return link.why;
 }
 
@@ -185,31 +186,34 @@ Finding Explanation::Finish(Anomaly anomaly, std::uint32_t key) {
                   .title = std::string(AnomalyText(anomaly))};
   for (std::size_t i = 0; i < txns_.size(); ++i) {
     const std::vector<std::size_t> steps = describer_.Steps(txns_[i]);
-    if (shown_[i].empty() && !steps.empty()) shown_[i].insert(steps[0]);
-    TxnDiagram::Row row{.name = Name(txns_[i]),
-                        .about = describer_.OriginText(txns_[i]),
-                        .other_steps = steps.size() - shown_[i].size()};
-    for (const std::size_t step : shown_[i]) {
+    if (shown_steps_[i].empty() && !steps.empty())
+      shown_steps_[i].insert(steps[0]);
+    TxnDiagram::Row row{
+        .name = TxnName(txns_[i]),
+        .description = describer_.OriginText(txns_[i]),
+        .omitted_step_count = steps.size() - shown_steps_[i].size()};
+    for (const std::size_t step : shown_steps_[i]) {
       row.steps.push_back(describer_.StepText(txns_[i], step));
     }
-    finding.AddSentence(
-        row.name, ": ", row.about, row.steps.empty() ? "" : ": ",
-        absl::StrJoin(row.steps, ", "),
-        row.other_steps == 0 ? ""
-                             : absl::StrCat(" (", row.steps.size(), " of ",
-                                            steps.size(), " steps)"),
-        ".");
-    finding.picture.rows.push_back(std::move(row));
-    describer_.Locate(txns_[i], &finding);
+    finding.AddSentence(row.name, ": ", row.description,
+                        row.steps.empty() ? "" : ": ",
+                        absl::StrJoin(row.steps, ", "),
+                        row.omitted_step_count == 0
+                            ? ""
+                            : absl::StrCat(" (", row.steps.size(), " of ",
+                                           steps.size(), " steps)"),
+                        ".");
+    finding.diagram.rows.push_back(std::move(row));
+    describer_.AddLocation(txns_[i], &finding);
   }
   for (TxnDiagram::Arrow arrow : arrows_) {
-    for (TxnDiagram::End* end : {&arrow.from, &arrow.to}) {
+    for (TxnDiagram::ArrowEndpoint* end : {&arrow.from, &arrow.to}) {
       if (end->step == kWholeTxn) continue;
-      const std::set<std::size_t>& shown = shown_[end->row];
+      const std::set<std::size_t>& shown = shown_steps_[end->row];
       end->step =
           std::size_t(std::distance(shown.begin(), shown.find(end->step)));
     }
-    finding.picture.arrows.push_back(std::move(arrow));
+    finding.diagram.arrows.push_back(std::move(arrow));
   }
   absl::c_copy(sentences_, std::back_inserter(finding.explanation));
   SortUnique(finding.lines);
@@ -223,7 +227,7 @@ Finding ExplainCycle(const Cycle& cycle, const TxnDescriber& words,
 
 bool IsStaleRead(const Cycle& cycle) {
   return cycle.edges.size() == 2 && cycle.edges[0].kind == EdgeKind::kRw &&
-         cycle.edges[1].IsOrder();
+         cycle.edges[1].IsSessionOrRealTime();
 }
 
 }  // namespace wringer::reports

@@ -39,10 +39,11 @@ class TxnDescriber {
   virtual std::string StepText(std::uint32_t txn, std::size_t step) const = 0;
   virtual std::string KeyName(std::uint32_t key) const = 0;
   // The steps that make `edge`, with only what the history says about them.
-  // `from` and `to` are the names of its transactions. REQUIRES: !IsOrder().
+  // `from` and `to` are the names of its transactions. REQUIRES:
+  // !IsSessionOrRealTime().
   virtual Link LinkOf(const Dependency& edge, Slice from, Slice to) const = 0;
   // Adds the place of the transaction to `lines` or `calls`, and to `at_ns`.
-  virtual void Locate(std::uint32_t txn, Finding* finding) const = 0;
+  virtual void AddLocation(std::uint32_t txn, Finding* finding) const = 0;
 };
 
 class Explanation {
@@ -52,18 +53,18 @@ class Explanation {
   explicit Explanation(const TxnDescriber* words) : describer_(*words) {}
 
   // "T1" for the first transaction that is named, and so on.
-  std::string Name(std::uint32_t txn);
-  void Show(std::uint32_t txn, std::size_t step);
+  std::string TxnName(std::uint32_t txn);
+  void ShowStep(std::uint32_t txn, std::size_t step);
   // Shows both steps too.
-  void Arrow(std::uint32_t from, std::size_t from_step, std::uint32_t to,
-             std::size_t to_step, std::string label,
-             TxnDiagram::Arrow::Kind kind = TxnDiagram::Arrow::kWrong);
+  void AddArrow(std::uint32_t from, std::size_t from_step, std::uint32_t to,
+                std::size_t to_step, std::string label,
+                TxnDiagram::Arrow::Kind kind = TxnDiagram::Arrow::kWrong);
   template <typename... Parts>
   void AddSentence(const Parts&... parts) {
     sentences_.push_back(absl::StrCat(parts...));
   }
   // Draws `edge`, and returns why its first transaction comes first.
-  std::string Edge(const Dependency& edge, bool supports = false);
+  std::string DrawEdge(const Dependency& edge, bool supports = false);
 
   // Returns a finding with a sentence for each named transaction, followed by
   // the added sentences. The caller adds the rule that was broken.
@@ -73,9 +74,9 @@ class Explanation {
   std::size_t RowOf(std::uint32_t txn);
 
   const TxnDescriber& describer_;
-  std::vector<std::uint32_t> txns_;           // by row
-  std::vector<std::set<std::size_t>> shown_;  // by row
-  std::vector<TxnDiagram::Arrow> arrows_;     // with the steps of `describer_`
+  std::vector<std::uint32_t> txns_;                 // by row
+  std::vector<std::set<std::size_t>> shown_steps_;  // by row
+  std::vector<TxnDiagram::Arrow> arrows_;  // with the steps of `describer_`
   std::vector<std::string> sentences_;
 };
 

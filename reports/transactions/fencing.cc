@@ -38,7 +38,7 @@ CheckResult CheckFencing(const History& history) {
   };
   each([&](const Transaction& txn, const TxnAccess& access) {
     if (!access.reads || txn.outcome != Outcome::kOk) return;
-    tokens[{access.key, access.seen}] = access.number;
+    tokens[{access.key, access.observed_tag}] = access.number;
   });
   each([&](const Transaction& txn, const TxnAccess& access) {
     if (!access.writes) return;
@@ -51,8 +51,8 @@ CheckResult CheckFencing(const History& history) {
     const std::int64_t previous = answered ? before->second : access.number;
     if (own->second >= previous) return;
     Finding finding{
-        .kind = "stale-holder", .key = access.key, .calls = {txn.op_id}};
-    Complete(history, &finding);
+        .kind = "stale-holder", .key = access.key, .proof_op_ids = {txn.op_id}};
+    CompleteFinding(history, &finding);
     finding.at_ns = txn.return_ns;
     finding.explanation = {
         absl::StrCat("client ", txn.client, " wrote ", finding.key_text,
@@ -67,10 +67,10 @@ CheckResult CheckFencing(const History& history) {
     result.Add(std::move(finding));
   });
   result.steps = result.coverage;
-  result.summary = CountOf(result.coverage, "write") + " under locks";
+  result.summary = PluralizedCount(result.coverage, "write") + " under locks";
   if (result.coverage == 0)
     SetUntested("no client wrote while holding a lock", &result);
-  Finish(&result);
+  SortAndTrimFindings(&result);
   return result;
 }
 

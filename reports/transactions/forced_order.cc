@@ -70,7 +70,7 @@ class WriteOrderDeriver {
     }
     for (std::uint32_t i = 0; i < txns.size(); ++i) {
       for (const RegisterTxn::Read& read : txns[i].reads) {
-        if (read.writer == kNoTxn || read.implied) continue;
+        if (read.writer == kNoTxn || read.implied_by_append) continue;
         versions_[read.key][index.at(PackPair(read.writer, read.key))]
             .readers.push_back(i);
       }
@@ -100,8 +100,12 @@ class WriteOrderDeriver {
     std::vector<std::uint32_t> readers{};
   };
 
-  std::uint32_t Start(std::uint32_t txn) const { return order_->Start(txn); }
-  std::uint32_t Commit(std::uint32_t txn) const { return order_->Commit(txn); }
+  std::uint32_t Start(std::uint32_t txn) const {
+    return order_->StartNode(txn);
+  }
+  std::uint32_t Commit(std::uint32_t txn) const {
+    return order_->CommitNode(txn);
+  }
 
   void CompareWrites(const Reachability& reach, std::uint32_t key) {
     std::vector<KeyVersion>& versions = versions_[key];
@@ -171,16 +175,16 @@ class WriteOrderDeriver {
   }
 
   OrderHints Hints() const {
-    const auto count = static_cast<std::uint32_t>(graph_->transactions());
+    const auto count = static_cast<std::uint32_t>(graph_->txn_count());
     OrderHints hints;
-    hints.earlier.resize(Start(count));
+    hints.predecessors.resize(Start(count));
     for (std::uint32_t node = 0; node < Start(count); ++node) {
       for (const std::uint32_t later : order_->Successors(node)) {
-        if (later < Start(count)) hints.earlier[later].push_back(node);
+        if (later < Start(count)) hints.predecessors[later].push_back(node);
       }
     }
     for (std::uint32_t txn = 0; txn < count; ++txn) {
-      hints.places.push_back(order_->PositionOf(Commit(txn)));
+      hints.preferred_positions.push_back(order_->PositionOf(Commit(txn)));
     }
     return hints;
   }
@@ -200,42 +204,45 @@ class WriteOrderDeriver {
 
 // Kahn's algorithm ("Topological sorting of large networks", 1962).
 TopologicalOrder::TopologicalOrder(const DependencyGraph& graph, TxnLevel level)
-    : split_(IsolationOf(level) == TxnIsolation::kSnapshot ? 1 : 0) {
-  const auto count = static_cast<std::uint32_t>(graph.nodes());
+    : txn_split_shift_(IsolationOf(level) == TxnIsolation::kSnapshot ? 1 : 0) {
+  const auto count = static_cast<std::uint32_t>(graph.node_count());
   const bool with_rw = IsolationOf(level) >= TxnIsolation::kSnapshot;
   const auto for_each_edge = [&](auto visit) {
-    for (std::uint32_t i = 0; split_ == 1 && i < count; ++i) {
-      visit(Start(i), Commit(i));
+    for (std::uint32_t i = 0; txn_split_shift_ == 1 && i < count; ++i) {
+      visit(StartNode(i), CommitNode(i));
     }
     for (const Dependency& edge : graph.edges()) {
-      if (edge.needs > OrderOf(level)) continue;
+      if (edge.required_order > OrderOf(level)) continue;
       if (edge.kind != EdgeKind::kRw) {
-        visit(Commit(edge.from), Start(edge.to));
+        visit(CommitNode(edge.from), StartNode(edge.to));
       } else if (with_rw) {
-        visit(Start(edge.from), Commit(edge.to));
+        visit(StartNode(edge.from), CommitNode(edge.to));
       }
     }
   };
-  position_.resize(Start(count));
-  first_.resize(position_.size() + 1);
+  position_.resize(StartNode(count));
+  successor_offsets_.resize(position_.size() + 1);
   std::vector<std::uint32_t> waits(position_.size());
   for_each_edge([&](std::uint32_t from, std::uint32_t to) {
-    ++first_[from];
+    ++successor_offsets_[from];
     ++waits[to];
   });
-  for (std::size_t i = 1; i < first_.size(); ++i) first_[i] += first_[i - 1];
-  successors_.resize(first_.back());
+  for (std::size_t i = 1; i < successor_offsets_.size(); ++i)
+    successor_offsets_[i] += successor_offsets_[i - 1];
+  successors_.resize(successor_offsets_.back());
   for_each_edge([&](std::uint32_t from, std::uint32_t to) {
-    successors_[--first_[from]] = to;
+    successors_[--successor_offsets_[from]] = to;
   });
 
   using Ready = std::pair<std::uint64_t, std::uint32_t>;  // time, node
   std::priority_queue<Ready, std::vector<Ready>, std::greater<>> ready;
   const auto add = [&](std::uint32_t node) {
-    const std::uint32_t txn = node >> split_;
-    if (txn >= graph.transactions()) return ready.emplace(0, node);
+    const std::uint32_t txn = node >> txn_split_shift_;
+    if (txn >= graph.txn_count()) return ready.emplace(0, node);
     const TxnTimes& times = graph.times(txn);
-    ready.emplace(times.ret == kNeverSeq ? times.call : times.ret, node);
+    ready.emplace(
+        times.return_seq == kNeverSeq ? times.call_seq : times.return_seq,
+        node);
   };
   for (std::uint32_t node = 0; node < waits.size(); ++node) {
     if (waits[node] == 0) add(node);

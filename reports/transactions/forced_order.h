@@ -33,20 +33,26 @@ class TopologicalOrder {
   TopologicalOrder(const DependencyGraph& graph, TxnLevel level);
 
   // The nodes of a transaction; they differ only under snapshot isolation.
-  std::uint32_t Start(std::uint32_t txn) const { return txn << split_; }
-  std::uint32_t Commit(std::uint32_t txn) const { return Start(txn) + split_; }
+  std::uint32_t StartNode(std::uint32_t txn) const {
+    return txn << txn_split_shift_;
+  }
+  std::uint32_t CommitNode(std::uint32_t txn) const {
+    return StartNode(txn) + txn_split_shift_;
+  }
 
   bool cyclic() const { return nodes_.size() < position_.size(); }
   // The next three REQUIRE: !cyclic().
   const std::vector<std::uint32_t>& nodes() const { return nodes_; }
   std::uint32_t PositionOf(std::uint32_t node) const { return position_[node]; }
   absl::Span<const std::uint32_t> Successors(std::uint32_t node) const {
-    return {successors_.data() + first_[node], first_[node + 1] - first_[node]};
+    return {successors_.data() + successor_offsets_[node],
+            successor_offsets_[node + 1] - successor_offsets_[node]};
   }
 
  private:
-  std::uint32_t split_;
-  std::vector<std::uint32_t> first_;  // by node: index in `successors_`
+  std::uint32_t txn_split_shift_;
+  // By node: index in `successors_`.
+  std::vector<std::uint32_t> successor_offsets_;
   std::vector<std::uint32_t> successors_;
   std::vector<std::uint32_t> nodes_;
   std::vector<std::uint32_t> position_;

@@ -23,18 +23,18 @@ class ForeignTxnDescriber final : public TxnDescriber {
   std::string StepText(std::uint32_t txn, std::size_t step) const override;
   std::string KeyName(std::uint32_t key) const override;
   Link LinkOf(const Dependency& edge, Slice from, Slice to) const override;
-  void Locate(std::uint32_t txn, Finding* finding) const override;
+  void AddLocation(std::uint32_t txn, Finding* finding) const override;
 
   Finding Explain(const AnomalousRead& wrong) const;
 
  private:
-  std::string Value(std::uint32_t value) const;
-  std::string ValueAt(std::uint32_t step) const {
-    return Value(history_.steps[step].value);
+  std::string ValueText(std::uint32_t value) const;
+  std::string ValueTextAt(std::uint32_t step) const {
+    return ValueText(history_.steps[step].value);
   }
   // The reads or the writes of `key` in a transaction.
-  std::vector<std::uint32_t> StepsOn(std::uint32_t txn, std::uint32_t key,
-                                     bool writes) const;
+  std::vector<std::uint32_t> StepsOnKey(std::uint32_t txn, std::uint32_t key,
+                                        bool writes) const;
   Link ListLink(const Dependency& edge, Slice from, Slice to) const;
   Link RegisterLink(const Dependency& edge, Slice from, Slice to) const;
   void ExplainOrder(const AnomalousRead& wrong, Explanation* text) const;

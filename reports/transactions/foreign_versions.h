@@ -32,11 +32,11 @@ struct StepRef {
 
 // A read that is an anomaly by itself.
 struct AnomalousRead {
-  Anomaly anomaly = Anomaly::kGarbage;
+  Anomaly anomaly = Anomaly::kGarbageRead;
   StepRef read{};
-  StepRef other{};          // the step that it contradicts, if there is one
-  std::uint32_t value = 0;  // the value that it has or lacks
-  std::uint64_t count = 1;  // cases of this anomaly; this is the first
+  StepRef contradicted_step{};  // the step that it contradicts, if there is one
+  std::uint32_t value = 0;      // the value that it has or lacks
+  std::uint64_t count = 1;      // cases of this anomaly; this is the first
 };
 
 class ForeignVersions {
@@ -45,22 +45,24 @@ class ForeignVersions {
   static constexpr std::uint32_t kNeverRead = ~std::uint32_t{0};
 
   struct Write : StepRef {
-    std::uint32_t previous =
-        kNoStep;       // its transaction's last write of the key
-    bool last = true;  // its transaction has no later one
-    std::uint32_t place = kNeverRead;  // index in the longest list
+    // Its transaction's last write of the key.
+    std::uint32_t previous_write_step = kNoStep;
+    bool is_final_write = true;  // its transaction has no later one
+    std::uint32_t list_position = kNeverRead;  // index in the longest list
   };
   // A read of a value that another transaction wrote.
   struct Read : StepRef {
     std::uint32_t key = 0;
     // The value, or the last element before the reader's own appends.
     std::uint32_t value = kInitialValue;
-    std::uint32_t count = 0;        // elements before the reader's own appends
-    std::uint32_t source = kNoTxn;  // who wrote `value`
+    // Elements before the reader's own appends.
+    std::uint32_t element_count = 0;
+    std::uint32_t writer_txn = kNoTxn;  // who wrote `value`
     // True if it contradicts its own transaction, or no other one can have
     // committed its value. It violates all levels that need its rw edges.
-    bool wrong = false;
-    bool fits = true;  // a list: it is a prefix of the longest one
+    bool is_invalid = false;
+    // A list: it is a prefix of the longest one.
+    bool is_prefix_of_longest = true;
   };
 
   // `history` must outlive the object.
@@ -68,7 +70,7 @@ class ForeignVersions {
 
   // Call first, and once. Returns InvalidArgument "line N: ..." if a read could
   // have seen two writes, or a write and the initial value.
-  absl::Status Find();
+  absl::Status InferVersions();
 
   const ForeignTxns& history() const { return history_; }
   // `txn` is kNoTxn if nobody wrote the value.
@@ -83,9 +85,9 @@ class ForeignVersions {
 
   // ---- lists ----
   absl::Span<const std::uint32_t> ListOf(std::uint32_t step) const;
-  StepRef LongestRead(std::uint32_t key) const { return longest_[key]; }
+  StepRef LongestRead(std::uint32_t key) const { return longest_reads_[key]; }
   absl::Span<const std::uint32_t> LongestList(std::uint32_t key) const {
-    return ListOf(longest_[key].step);
+    return ListOf(longest_reads_[key].step);
   }
 
   // ---- registers ----
@@ -95,14 +97,14 @@ class ForeignVersions {
     return guessed_initial_;
   }
   // Reads of values that no recorded transaction wrote.
-  std::uint64_t unknown_sources() const { return unknown_sources_; }
+  std::uint64_t reads_without_writer() const { return reads_without_writer_; }
 
  private:
   // What the current transaction has done to one key so far.
   struct KeyUse {
     std::uint32_t txn = kNoTxn;
-    std::uint32_t read = kNoStep;      // index in `reads_` of the first read
-    std::vector<std::uint32_t> own{};  // its write steps
+    std::uint32_t read = kNoStep;  // index in `reads_` of the first read
+    std::vector<std::uint32_t> write_steps{};  // its write steps
   };
 
   KeyUse& UseOf(std::uint32_t txn, std::uint32_t key);
@@ -126,12 +128,13 @@ class ForeignVersions {
   std::vector<bool> committed_;
   std::map<Anomaly, AnomalousRead> anomalous_reads_;
   std::optional<std::uint32_t> guessed_initial_;
-  std::uint64_t unknown_sources_ = 0;
+  std::uint64_t reads_without_writer_ = 0;
   // By key:
-  std::vector<KeyUse> uses_;
-  std::vector<std::uint32_t> initial_;
-  std::vector<StepRef> longest_;
-  std::vector<std::uint32_t> checked_;  // elements whose source was checked
+  std::vector<KeyUse> key_uses_;
+  std::vector<std::uint32_t> initial_values_;
+  std::vector<StepRef> longest_reads_;
+  // Elements whose source was checked.
+  std::vector<std::uint32_t> checked_element_counts_;
 };
 
 }  // namespace wringer::reports

@@ -69,20 +69,21 @@ absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect,
     if (f == nullptr || !f->IsName()) {
       return LineError(event.line, "missing :f (the operation name)");
     }
-    if (event.first) {
+    if (event.is_first_event) {
       const Slice who = processes.Text(event.process);
       calls.push_back({.process = std::string(who.empty() ? "nil" : who),
                        .f = f->text,
-                       .call = event.position});
+                       .call_seq = event.position});
     }
     ForeignCall& call = calls[event.op];
     call.line = event.line;
     const bool ok = event.type == EventType::kOk;
     if (ok || event.type == EventType::kFail) {
-      call.ret = event.position;
+      call.return_seq = event.position;
       call.outcome = ok ? Outcome::kOk : Outcome::kFail;
     }
-    return event.first || ok ? ReadValue(map, tuples, &call) : absl::OkStatus();
+    return event.is_first_event || ok ? ReadValue(map, tuples, &call)
+                                      : absl::OkStatus();
   };
   const absl::Status read = pairing.AddAll(text, dialect, add, IsSetup);
   if (!read.ok()) return read;
@@ -97,7 +98,8 @@ absl::StatusOr<ForeignCalls> ImportCalls(Slice text, EdnDialect dialect,
     return LineError(calls.front().line,
                      "missing :key; other operations in the file have one");
   }
-  return ForeignCalls{std::move(calls), ordering->real_time, ordering->notes};
+  return ForeignCalls{std::move(calls), ordering->real_time_source,
+                      ordering->notes};
 }
 
 }  // namespace wringer::reports

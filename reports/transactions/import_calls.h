@@ -23,8 +23,8 @@ struct ForeignCall {
   std::string f{};
   std::string key{};  // "": the file has only one object
   Outcome outcome = Outcome::kUnknown;
-  std::uint64_t call = 0;  // positions in the order of events
-  std::uint64_t ret = kNever;
+  std::uint64_t call_seq = 0;  // positions in the order of events
+  std::uint64_t return_seq = kNever;
   std::uint32_t line = 0;  // line of the response, else of the call
   // The result of a read, dequeue or drain. For other operations the argument
   // of the call; the response names it only if the call has nil.
@@ -33,7 +33,7 @@ struct ForeignCall {
 
 struct ForeignCalls {
   std::vector<ForeignCall> calls{};  // sorted by key, and then by call
-  RealTimeSource real_time = RealTimeSource::kLines;
+  RealTimeSource real_time_source = RealTimeSource::kLines;
   std::vector<std::string> notes{};  // what the import assumed or left out
 };
 

@@ -27,16 +27,16 @@ bool IsNotTransaction(const Edn& event) {
 class TxnImporter {
  public:
   explicit TxnImporter(bool lists) {
-    history_.lists = lists;
+    history_.is_list_append = lists;
     history_.values.Intern("nil");
   }
 
   absl::Status Read(Slice text, EdnDialect dialect,
                     const TxnImportOptions& options) {
-    if (options.initial) {
-      const auto initial = InitialValueText(*options.initial, dialect);
+    if (options.initial_value) {
+      const auto initial = InitialValueText(*options.initial_value, dialect);
       if (!initial.ok()) return initial.status();
-      history_.initial = history_.values.Intern(*initial);
+      history_.initial_value = history_.values.Intern(*initial);
     }
     EventPairing pairing(&history_.processes, /*needs_call=*/false);
     const auto add = [this](const Edn& map, const PairedEvent& event) {
@@ -49,7 +49,7 @@ class TxnImporter {
         pairing.Finish(options.order);
     if (!ordering.ok()) return ordering.status();
     ordering->Apply(&history_.txns);
-    history_.real_time = ordering->real_time;
+    history_.real_time_source = ordering->real_time_source;
     history_.notes = ordering->notes;
     return absl::OkStatus();
   }
@@ -58,7 +58,7 @@ class TxnImporter {
     const bool only_reads = absl::c_all_of(
         history_.steps,
         [](const TxnStep& step) { return step.kind == TxnStep::Kind::kRead; });
-    if (!history_.lists && only_reads) AddWriters();
+    if (!history_.is_list_append && only_reads) AddWriters();
     return std::move(history_);
   }
 
@@ -66,7 +66,8 @@ class TxnImporter {
   void AddWriters() {
     std::set<std::pair<std::uint32_t, std::uint32_t>> seen;
     for (const TxnStep& step : history_.steps) {
-      if (step.known && step.value != history_.initial.value_or(0)) {
+      if (step.value_known &&
+          step.value != history_.initial_value.value_or(0)) {
         seen.emplace(step.key, step.value);
       }
     }
@@ -74,8 +75,8 @@ class TxnImporter {
     for (const auto& [key, value] : seen) {
       history_.txns.push_back(
           {.process = process,
-           .first = static_cast<std::uint32_t>(history_.steps.size()),
-           .count = 1});
+           .first_step = static_cast<std::uint32_t>(history_.steps.size()),
+           .step_count = 1});
       history_.steps.push_back(
           {.kind = TxnStep::Kind::kWrite, .key = key, .value = value});
     }
@@ -90,20 +91,20 @@ class TxnImporter {
     }
     const std::string prefix =
         key == nullptr || key->IsNil() ? "" : EdnText(*key) + "/";
-    if (event.first) {
+    if (event.is_first_event) {
       prefixes_.push_back(prefix);
       history_.txns.push_back(
-          {.process = event.process, .call = event.position});
+          {.process = event.process, .call_seq = event.position});
     }
     ForeignTxn& txn = history_.txns[event.op];
     txn.line = event.line;
     const bool answered = event.type == EventType::kOk;
     if (answered || event.type == EventType::kFail) {
-      txn.ret = event.position;
+      txn.return_seq = event.position;
       txn.outcome = answered ? Outcome::kOk : Outcome::kFail;
     }
     // The :value of :fail and :info may be an error text.
-    if (!answered && txn.count > 0) return absl::OkStatus();
+    if (!answered && txn.step_count > 0) return absl::OkStatus();
     if (value == nullptr || !value->IsSequence()) {
       return LineError(txn.line,
                        "a transaction requires :value [[:r key value] ...]");
@@ -113,8 +114,8 @@ class TxnImporter {
                        "the response has a different :key than the call");
     }
     const std::ptrdiff_t called = WritesOf(txn);
-    txn.first = static_cast<std::uint32_t>(history_.steps.size());
-    txn.count = static_cast<std::uint32_t>(value->items.size());
+    txn.first_step = static_cast<std::uint32_t>(history_.steps.size());
+    txn.step_count = static_cast<std::uint32_t>(value->items.size());
     for (const Edn& item : value->items) {
       const Slice problem = Step(item, prefixes_[event.op], answered);
       if (!problem.empty()) return LineError(txn.line, problem);
@@ -126,10 +127,10 @@ class TxnImporter {
   }
 
   std::ptrdiff_t WritesOf(const ForeignTxn& txn) const {
-    const auto first = history_.steps.begin() + txn.first;
-    return std::count_if(first, first + txn.count, [](const TxnStep& step) {
-      return step.kind != TxnStep::Kind::kRead;
-    });
+    const auto first = history_.steps.begin() + txn.first_step;
+    return std::count_if(
+        first, first + txn.step_count,
+        [](const TxnStep& step) { return step.kind != TxnStep::Kind::kRead; });
   }
 
   // Returns an error message, or an empty string on success.
@@ -143,22 +144,23 @@ class TxnImporter {
     const std::string& name = item.items[0].text;
     const Edn& value = short_read ? nil_ : item.items[2];
     TxnStep step{.key = history_.keys.Intern(prefix + EdnText(item.items[1]))};
-    if (name == "append" && history_.lists) {
+    if (name == "append" && history_.is_list_append) {
       step.kind = TxnStep::Kind::kAppend;
       step.value = Value(value);
-    } else if (name == "w" && !history_.lists) {
+    } else if (name == "w" && !history_.is_list_append) {
       step.kind = TxnStep::Kind::kWrite;
       step.value = Value(value);
     } else if (name != "r") {
-      return history_.lists ? "a list-append step must be :r or :append"
-                            : "an rw-register step must be :r or :w";
+      return history_.is_list_append
+                 ? "a list-append step must be :r or :append"
+                 : "an rw-register step must be :r or :w";
     } else if (!answered) {
-      step.known = false;
-    } else if (!history_.lists) {
+      step.value_known = false;
+    } else if (!history_.is_list_append) {
       step.value = Value(value);
     } else if (value.IsSequence()) {
-      step.first = static_cast<std::uint32_t>(history_.elements.size());
-      step.count = static_cast<std::uint32_t>(value.items.size());
+      step.first_element = static_cast<std::uint32_t>(history_.elements.size());
+      step.element_count = static_cast<std::uint32_t>(value.items.size());
       for (const Edn& one : value.items) {
         history_.elements.push_back(Value(one));
       }

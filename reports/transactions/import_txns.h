@@ -39,11 +39,11 @@ namespace wringer::reports {
 struct TxnStep {
   enum class Kind : std::uint8_t { kRead, kWrite, kAppend };
   Kind kind = Kind::kRead;
-  bool known = true;        // false for a read without a response
-  std::uint32_t key = 0;    // index in ForeignTxns::keys
-  std::uint32_t value = 0;  // index in ForeignTxns::values; 0: nil
-  std::uint32_t first = 0;  // for a list read: index in `elements`
-  std::uint32_t count = 0;
+  bool value_known = true;          // false for a read without a response
+  std::uint32_t key = 0;            // index in ForeignTxns::keys
+  std::uint32_t value = 0;          // index in ForeignTxns::values; 0: nil
+  std::uint32_t first_element = 0;  // for a list read: index in `elements`
+  std::uint32_t element_count = 0;
 };
 
 struct ForeignTxn {
@@ -51,15 +51,15 @@ struct ForeignTxn {
       std::numeric_limits<std::uint64_t>::max();
   std::uint32_t process = 0;
   Outcome outcome = Outcome::kUnknown;
-  std::uint64_t call = 0;  // positions in the order of events
-  std::uint64_t ret = kNever;
-  std::uint32_t line = 0;   // line of completion, else of call; 0: none
-  std::uint32_t first = 0;  // index in ForeignTxns::steps
-  std::uint32_t count = 0;
+  std::uint64_t call_seq = 0;  // positions in the order of events
+  std::uint64_t return_seq = kNever;
+  std::uint32_t line = 0;        // line of completion, else of call; 0: none
+  std::uint32_t first_step = 0;  // index in ForeignTxns::steps
+  std::uint32_t step_count = 0;
 };
 
 struct ForeignTxns {
-  bool lists = false;  // list-append, not rw-register
+  bool is_list_append = false;  // list-append, not rw-register
   std::vector<ForeignTxn> txns{};
   std::vector<TxnStep> steps{};
   std::vector<std::uint32_t> elements{};
@@ -67,13 +67,14 @@ struct ForeignTxns {
   Interner values;     // nil is number 0
   Interner processes;  // "": the file names no process
   // The value with which every register starts, if the caller has named one.
-  std::optional<std::uint32_t> initial{};
-  RealTimeSource real_time = RealTimeSource::kLines;
+  std::optional<std::uint32_t> initial_value{};
+  RealTimeSource real_time_source = RealTimeSource::kLines;
   std::vector<std::string> notes{};  // what the import assumed or left out
 };
 
 struct TxnImportOptions {
-  std::optional<std::string> initial{};  // of registers, in the file's syntax
+  // Of registers, in the file's syntax.
+  std::optional<std::string> initial_value{};
   EventOrder order = EventOrder::kAuto;
 };
 

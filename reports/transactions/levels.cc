@@ -25,7 +25,7 @@ struct Row {
   TxnOrder order = kNone;
 };
 
-constexpr Row kRows[kAnomalyCount] = {
+constexpr Row kAnomalyTable[kAnomalyCount] = {
     {"lost-write", "an acknowledged write that is missing from the last read",
      kReadAtomic, kRealTime},
     {"G1a", "a read of a value written by an aborted transaction",
@@ -94,7 +94,9 @@ constexpr Row kRows[kAnomalyCount] = {
      kRepeatableRead, kRealTime},
 };
 
-const Row& Of(Anomaly anomaly) { return kRows[std::size_t(anomaly)]; }
+const Row& AnomalyRowOf(Anomaly anomaly) {
+  return kAnomalyTable[std::size_t(anomaly)];
+}
 
 }  // namespace anomalies
 
@@ -156,9 +158,13 @@ std::optional<TxnLevel> ParseTxnLevel(Slice name) {
   return std::nullopt;
 }
 
-Slice AnomalyName(Anomaly anomaly) { return anomalies::Of(anomaly).name; }
+Slice AnomalyName(Anomaly anomaly) {
+  return anomalies::AnomalyRowOf(anomaly).name;
+}
 
-Slice AnomalyText(Anomaly anomaly) { return anomalies::Of(anomaly).text; }
+Slice AnomalyText(Anomaly anomaly) {
+  return anomalies::AnomalyRowOf(anomaly).text;
+}
 
 std::string AnomalyNames(const std::vector<Anomaly>& found) {
   std::vector<Slice> names;
@@ -173,7 +179,7 @@ std::string AnomalyNames(const std::vector<Anomaly>& found) {
 }
 
 TxnLevel WeakestLevelForbidding(Anomaly anomaly) {
-  const anomalies::Row& row = anomalies::Of(anomaly);
+  const anomalies::Row& row = anomalies::AnomalyRowOf(anomaly);
   return LevelOf(row.isolation, row.order);
 }
 
@@ -185,7 +191,7 @@ void LevelVerdicts::Refute(TxnLevel level) {
 
 void LevelVerdicts::Prove(TxnLevel level) {
   for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
-    if (Open(TxnLevel(i)) && Implies(level, TxnLevel(i))) {
+    if (IsUndecided(TxnLevel(i)) && Implies(level, TxnLevel(i))) {
       status_[i] = CheckStatus::kHolds;
     }
   }
@@ -194,7 +200,7 @@ void LevelVerdicts::Prove(TxnLevel level) {
 std::vector<TxnLevel> LevelVerdicts::LevelsToReport(CheckStatus status) const {
   std::vector<TxnLevel> named;
   for (const TxnLevel level : kCommonTxnLevels) {
-    if (Of(level) == status) named.push_back(level);
+    if (StatusOf(level) == status) named.push_back(level);
   }
   for (std::size_t i = kTxnLevelCount; i-- > 0;) {
     const auto covers = [&](TxnLevel one) {

@@ -96,11 +96,11 @@ std::optional<TxnLevel> ParseTxnLevel(Slice name);
 enum class Anomaly : std::uint8_t {
   kLostWrite,  // the last read of a list lacks an acknowledged append
   kG1a,
-  kInternal,  // a read lacks a write of its own transaction
-  kGarbage,   // a read of a value that was never written
+  kInternal,     // a read lacks a write of its own transaction
+  kGarbageRead,  // a read of a value that was never written
   kG1b,
   kFutureRead,         // a read of the transaction's own later write
-  kDuplicate,          // a list has an element twice
+  kDuplicateElement,   // a list has an element twice
   kIncompatibleOrder,  // no order of the appends explains the list reads
   kNonRepeatableRead,
   // Two writes replaced the same version, so the versions have no order at all.
@@ -131,7 +131,7 @@ enum class Anomaly : std::uint8_t {
 inline constexpr std::size_t kAnomalyCount = 32;
 
 // The variant of `plain` that needs `order`. REQUIRES: it has variants.
-constexpr Anomaly Variant(Anomaly plain, TxnOrder order) {
+constexpr Anomaly AnomalyVariant(Anomaly plain, TxnOrder order) {
   return Anomaly(std::size_t(plain) + std::size_t(order));
 }
 
@@ -158,9 +158,11 @@ class LevelVerdicts {
   // Decides the weaker levels too, except those that are refuted.
   void Prove(TxnLevel level);
 
-  CheckStatus Of(TxnLevel level) const { return status_[std::size_t(level)]; }
-  bool Open(TxnLevel level) const {
-    return Of(level) == CheckStatus::kInconclusive;
+  CheckStatus StatusOf(TxnLevel level) const {
+    return status_[std::size_t(level)];
+  }
+  bool IsUndecided(TxnLevel level) const {
+    return StatusOf(level) == CheckStatus::kInconclusive;
   }
   // The levels with this status: the common ones from weak to strong, and then
   // the others. Of those that hold, leaves out the others that are implied.

@@ -31,8 +31,9 @@ class OrderSearch {
         by_return_(txns.size()) {
     std::iota(newest_.begin(), newest_.end(), 0);
     std::iota(by_return_.begin(), by_return_.end(), 0);
-    SortBy(by_return_,
-           [&](std::uint32_t i) { return std::pair(txns[i].times.ret, i); });
+    SortBy(by_return_, [&](std::uint32_t i) {
+      return std::pair(txns[i].times.return_seq, i);
+    });
     for (std::uint32_t rank = 0; rank < txns.size(); ++rank) {
       nodes_[by_return_[rank]].rank = rank;
     }
@@ -117,7 +118,7 @@ class OrderSearch {
       }
     }
     for (const std::uint32_t i : by_return_) {
-      nodes_[i].earlier = txns_[i].earlier;
+      nodes_[i].earlier = txns_[i].predecessors;
       for (const auto& [key, writer, implied] : txns_[i].reads) {
         const bool initial = writer == kNoTxn;
         if (!initial) nodes_[i].earlier.push_back(writer);
@@ -133,7 +134,7 @@ class OrderSearch {
     ++steps_;
     const Node& node = nodes_[txn];
     const std::uint32_t& first = by_return_[first_unplaced_];
-    if (in_time_ && txns_[first].times.ret < txns_[txn].times.call) {
+    if (in_time_ && txns_[first].times.return_seq < txns_[txn].times.call_seq) {
       return {.any_of = {&first, 1}};
     }
     for (const std::uint32_t& earlier : node.earlier) {
@@ -240,8 +241,8 @@ class OrderSearch {
   std::vector<Version> versions_;      // the initial ones come first, by key
   std::vector<std::uint32_t> newest_;  // for each key: index in `versions_`
   std::vector<std::uint32_t> by_return_;
-  std::uint32_t first_unplaced_ =
-      0;  // in `by_return_`: the first that is not placed
+  // In `by_return_`: the first that is not placed.
+  std::uint32_t first_unplaced_ = 0;
   std::vector<std::uint32_t> order_;
   std::vector<std::uint32_t> path_;  // each transaction waits for the next one
   std::vector<DeadEnd> dead_ends_;
@@ -261,10 +262,10 @@ std::vector<RegisterTxn> SplitReadsAndWrites(
     for (RegisterTxn::Read& read : first.reads) {
       if (read.writer != kNoTxn) read.writer = 2 * read.writer + 1;
     }
-    for (const std::uint32_t txn : txns[i].earlier) {
-      first.earlier.push_back(2 * txn + 1);
+    for (const std::uint32_t txn : txns[i].predecessors) {
+      first.predecessors.push_back(2 * txn + 1);
     }
-    second.earlier.push_back(2 * i);
+    second.predecessors.push_back(2 * i);
     for (const std::uint32_t key : second.writes) {
       first.writes.push_back(keys + key);
       second.reads.push_back({keys + key, 2 * i});
@@ -284,8 +285,9 @@ std::vector<RegisterTxn> SearchNodesAt(TxnLevel level,
        i < txns.size() && OrderOf(level) != TxnOrder::kNone; ++i) {
     const TxnTimes& times = txns[i].times;
     const auto last = last_of_process.find(times.process);
-    if (last != last_of_process.end()) txns[i].earlier.push_back(last->second);
-    if (times.ret != kNeverSeq) last_of_process[times.process] = i;
+    if (last != last_of_process.end())
+      txns[i].predecessors.push_back(last->second);
+    if (times.return_seq != kNeverSeq) last_of_process[times.process] = i;
   }
   if (IsolationOf(level) != TxnIsolation::kSnapshot) return txns;
   return SplitReadsAndWrites(txns,
@@ -309,7 +311,7 @@ bool HasOrderNearRealTime(const std::vector<RegisterTxn>& txns,
   for (const std::uint64_t slack : {0u, 16u, 48u}) {
     for (std::size_t i = 0; i < nodes.size(); ++i) {
       const bool reads = halves ? i % 2 == 0 : nodes[i].writes.empty();
-      std::uint64_t& call = nodes[i].times.call;
+      std::uint64_t& call = nodes[i].times.call_seq;
       call = reads ? 0 : call - std::min(call, slack);
     }
     if (found()) return true;
@@ -324,12 +326,13 @@ SerialOrder FindSerialOrder(const std::vector<RegisterTxn>& txns,
   const std::uint32_t parts = nodes.size() > txns.size() ? 2 : 1;
   const bool in_time = OrderOf(level) == TxnOrder::kRealTime;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    nodes[i].earlier = hints.earlier[i];
-    if (!in_time) nodes[i].times.ret = hints.places[i / parts];
+    nodes[i].predecessors = hints.predecessors[i];
+    if (!in_time)
+      nodes[i].times.return_seq = hints.preferred_positions[i / parts];
   }
   SerialOrder order = OrderSearch(nodes, keys, in_time).Run(budget);
-  for (std::uint32_t& node : order.stuck) node /= parts;
-  SortUnique(order.stuck);
+  for (std::uint32_t& node : order.dead_end_txns) node /= parts;
+  SortUnique(order.dead_end_txns);
   return order;
 }
 

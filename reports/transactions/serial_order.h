@@ -28,12 +28,13 @@ struct RegisterTxn {
     std::uint32_t writer = kNoTxn;  // another transaction; none: initial value
     // True if this stands for an append that follows this version, not for a
     // read.
-    bool implied = false;
+    bool implied_by_append = false;
   };
   TxnTimes times{};
   std::vector<Read> reads{};
-  std::vector<std::uint32_t> writes{};   // each key at most once
-  std::vector<std::uint32_t> earlier{};  // they come before it in every order
+  std::vector<std::uint32_t> writes{};  // each key at most once
+  // They come before it in every order.
+  std::vector<std::uint32_t> predecessors{};
 };
 
 // What is known before the search (forced_order.h).
@@ -41,15 +42,15 @@ struct OrderHints {
   // For each node, those that come before it in every order. The nodes are the
   // transactions; under snapshot isolation, the start (2 * i) and the commit
   // (2 * i + 1) of each.
-  std::vector<std::vector<std::uint32_t>> earlier{};
-  std::vector<std::uint32_t> places{};  // the order to try first
+  std::vector<std::vector<std::uint32_t>> predecessors{};
+  std::vector<std::uint32_t> preferred_positions{};  // the order to try first
 };
 
 struct SerialOrder {
   enum class Result : std::uint8_t { kFound, kNone, kOutOfBudget };
   Result result = Result::kFound;
   // For kNone: the transactions of the last dead end, sorted.
-  std::vector<std::uint32_t> stuck{};
+  std::vector<std::uint32_t> dead_end_txns{};
 };
 
 // For both functions, the isolation of `level` is kSnapshot or stronger. At

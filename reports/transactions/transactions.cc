@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::uint64_t kMaxSteps = 50'000'000;
 
-std::string SpanText(const Transaction& txn) {
+std::string TimeRangeText(const Transaction& txn) {
   return absl::StrCat(
       TimestampText(txn.call_ns), " to ",
       txn.return_ns == kNeverNs ? "the end" : TimestampText(txn.return_ns));
@@ -39,7 +39,8 @@ class NativeTxnDescriber final : public TxnDescriber {
 
   std::string OriginText(std::uint32_t txn) const override {
     const Transaction& one = Txn(txn);
-    std::string text = absl::StrCat("client ", one.client, ", ", SpanText(one));
+    std::string text =
+        absl::StrCat("client ", one.client, ", ", TimeRangeText(one));
     if (one.outcome != Outcome::kOk) return text + ", outcome unknown";
     if (one.node == 0) return text;
     return absl::StrCat(text, one.Writes() ? ", acknowledged" : ", served",
@@ -61,7 +62,7 @@ class NativeTxnDescriber final : public TxnDescriber {
     const TxnAccess& access = AccessOf(txn, step);
     const std::string key = KeyName(access.key);
     if (step < Txn(txn).accesses.size()) {
-      return absl::StrCat("read ", key, " = ", VersionText(access.seen),
+      return absl::StrCat("read ", key, " = ", VersionText(access.observed_tag),
                           access.expired ? " (expired)" : "");
     }
     return absl::StrCat("write ", key, " = ", VersionText(Txn(txn).op_id));
@@ -75,8 +76,8 @@ class NativeTxnDescriber final : public TxnDescriber {
     const bool wrote = edge.kind != EdgeKind::kRw;
     Link link{StepOn(edge.from, edge.key, wrote),
               StepOn(edge.to, edge.key, edge.kind != EdgeKind::kWr)};
-    const Tag old =
-        wrote ? Txn(edge.from).op_id : AccessOf(edge.from, link.from_step).seen;
+    const Tag old = wrote ? Txn(edge.from).op_id
+                          : AccessOf(edge.from, link.from_step).observed_tag;
     const std::string version =
         absl::StrCat(KeyName(edge.key), " = ", VersionText(old));
     if (edge.kind == EdgeKind::kWr) {
@@ -86,19 +87,19 @@ class NativeTxnDescriber final : public TxnDescriber {
     }
     const bool replaced = Txn(edge.to).outcome == Outcome::kOk &&
                           AccessOf(edge.to, link.to_step).replaced == old;
-    link.why =
-        absl::StrCat(from, wrote ? " wrote " : " read ", version, ", which ",
-                     replaced ? absl::StrCat(to, " replaced with ")
-                              : absl::StrCat("is older than ", to, "'s "),
-                     VersionText(Txn(edge.to).op_id),
-                     edge.needs == TxnOrder::kRealTime && edge.reason == 0
-                         ? " in real-time order"
-                         : "");
+    link.why = absl::StrCat(
+        from, wrote ? " wrote " : " read ", version, ", which ",
+        replaced ? absl::StrCat(to, " replaced with ")
+                 : absl::StrCat("is older than ", to, "'s "),
+        VersionText(Txn(edge.to).op_id),
+        edge.required_order == TxnOrder::kRealTime && edge.reason_id == 0
+            ? " in real-time order"
+            : "");
     return link;
   }
 
-  void Locate(std::uint32_t txn, Finding* finding) const override {
-    finding->calls.push_back(Txn(txn).op_id);
+  void AddLocation(std::uint32_t txn, Finding* finding) const override {
+    finding->proof_op_ids.push_back(Txn(txn).op_id);
     if (Txn(txn).return_ns == kNeverNs) return;
     finding->at_ns = std::max(finding->at_ns, Txn(txn).return_ns);
   }
@@ -156,7 +157,7 @@ class TransactionChecker {
     if (absl::c_any_of(cycles, [this](const Cycle& cycle) {
           return Forbids(level_, cycle.anomaly);
         })) {
-      graph.Count(level_, /*add_kinds=*/false, &cycles);
+      graph.CountAnomalies(level_, /*add_kinds=*/false, &cycles);
     }
     for (const Cycle& cycle : cycles) Add(cycle, &graph);
     all_tried &= CheckWeakLevels(&graph);
@@ -171,11 +172,11 @@ class TransactionChecker {
     if (!dependent_) {
       SetUntested("no transaction read or overwrote another's write", &result_);
     }
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     // Nobody can follow a long cycle, so a simpler anomaly is shown first.
     constexpr std::size_t kMaxReadableCycle = 6;
     std::ranges::stable_partition(result_.findings, [](const Finding& one) {
-      return one.picture.rows.size() <= kMaxReadableCycle;
+      return one.diagram.rows.size() <= kMaxReadableCycle;
     });
     return std::move(result_);
   }
@@ -210,7 +211,7 @@ class TransactionChecker {
     for (const Transaction& txn : txns_) {
       if (txn.outcome != Outcome::kOk) continue;
       for (const TxnAccess& access : txn.accesses) {
-        if (access.reads) see(access.key, access.seen);
+        if (access.reads) see(access.key, access.observed_tag);
         if (access.writes) see(access.key, access.replaced);
       }
     }
@@ -240,16 +241,17 @@ class TransactionChecker {
       for (const TxnAccess& access : txn.accesses) {
         if (access.writes) CheckReplaced(self, access);
         if (!access.reads) continue;
-        const std::uint32_t writer = WriterOf(access.key, access.seen);
+        const std::uint32_t writer = WriterOf(access.key, access.observed_tag);
         if (writer != kNoTxn) {
           graph->Add(
               {writer, self, EdgeKind::kWr, TxnOrder::kNone, access.key});
           dependent_ |= writer != self;
-        } else if (access.seen != kInitialTag &&
-                   !running_.contains(access.seen)) {
-          ReportAbortedRead(self, access.key, access.seen, /*replaced=*/false);
+        } else if (access.observed_tag != kInitialTag &&
+                   !running_.contains(access.observed_tag)) {
+          ReportAbortedRead(self, access.key, access.observed_tag,
+                            /*replaced=*/false);
         }
-        const auto next = next_.find({access.key, access.seen});
+        const auto next = next_.find({access.key, access.observed_tag});
         if (next != next_.end()) {
           graph->Add(
               {self, next->second, EdgeKind::kRw, TxnOrder::kNone, access.key});
@@ -276,7 +278,7 @@ class TransactionChecker {
       if (txn.outcome != Outcome::kOk) continue;
       for (const TxnAccess& access : txn.accesses) {
         if (!access.reads || !unlinked.contains(access.key)) continue;
-        readers_[{access.key, access.seen}].push_back(&txn);
+        readers_[{access.key, access.observed_tag}].push_back(&txn);
       }
     }
     for (const auto& [key, writers] : unlinked) LinkChains(graph, key, writers);
@@ -374,14 +376,14 @@ class TransactionChecker {
       std::swap(first, second);
     }
     Explanation text(&describer_);
-    text.Name(a);
-    text.Arrow(b, describer_.StepOn(b, key, true), a,
-               describer_.StepOn(a, key, true),
-               absl::StrCat("also replaced ", VersionText(replaced)));
+    text.TxnName(a);
+    text.AddArrow(b, describer_.StepOn(b, key, true), a,
+                  describer_.StepOn(a, key, true),
+                  absl::StrCat("also replaced ", VersionText(replaced)));
     text.AddSentence("T1 and T2 both replaced ", KeyText(history_, key), " = ",
                      VersionText(replaced), ", and both were acknowledged.");
     if (first->return_seq < second->call_seq) {
-      text.AddSentence(text.Edge({a, b, EdgeKind::kRealtime}), ".");
+      text.AddSentence(text.DrawEdge({a, b, EdgeKind::kRealtime}), ".");
       text.AddSentence(
           "So T1's acknowledged write was missing on the replica that executed "
           "T2. This is a lost update.");
@@ -405,7 +407,7 @@ class TransactionChecker {
       return ReportAbortedRead(txn, access.key, access.replaced, true);
     }
     // AddEdges checks a version that was also read.
-    if (access.reads && access.seen == access.replaced) return;
+    if (access.reads && access.observed_tag == access.replaced) return;
     if (WriterOf(access.key, access.replaced) == kNoTxn &&
         recorded_.contains(access.replaced)) {
       ReportAbortedRead(txn, access.key, access.replaced, true);
@@ -415,7 +417,7 @@ class TransactionChecker {
   void ReportAbortedRead(std::uint32_t txn, KeyId key, Tag tag, bool replaced) {
     if (!IsFirstForbidden(Anomaly::kG1a)) return;
     Explanation text(&describer_);
-    text.Show(txn, describer_.StepOn(txn, key, replaced));
+    text.ShowStep(txn, describer_.StepOn(txn, key, replaced));
     text.AddSentence(
         tag == txns_[txn_indexes_[txn]].op_id ? "No earlier" : "No committed",
         " transaction wrote ", VersionText(tag), " to ", KeyText(history_, key),
@@ -448,9 +450,9 @@ class TransactionChecker {
       const Transaction& txn = txns_[txn_indexes_[i]];
       for (const TxnAccess& access : txn.accesses) {
         if (access.writes) txns[i].writes.push_back(access.key);
-        const std::uint32_t writer = WriterOf(access.key, access.seen);
+        const std::uint32_t writer = WriterOf(access.key, access.observed_tag);
         if (access.reads && txn.outcome == Outcome::kOk &&
-            (writer != kNoTxn || access.seen == kInitialTag)) {
+            (writer != kNoTxn || access.observed_tag == kInitialTag)) {
           txns[i].reads.push_back({access.key, writer});
         }
       }
@@ -463,7 +465,7 @@ class TransactionChecker {
 
   // Names only a common level, because the others were not all checked.
   void Summarize() {
-    result_.summary = CountOf(result_.coverage, "transaction");
+    result_.summary = PluralizedCount(result_.coverage, "transaction");
     if (found_.empty()) return;
     const bool violated = result_.status == CheckStatus::kViolated;
     std::string holds = violated ? "; no level holds" : "";
@@ -527,28 +529,29 @@ CheckResult CheckSums(const History& history) {
     if (sum == *txn.expected_sum) continue;
     if (first.empty())
       first = absl::StrCat(", first ", sum, " instead of ", *txn.expected_sum);
-    Finding finding{.kind = "changed-sum", .calls = {txn.op_id}};
+    Finding finding{.kind = "changed-sum", .proof_op_ids = {txn.op_id}};
     if (!txn.accesses.empty()) {
       finding.key = txn.accesses[0].key;
-      Complete(history, &finding);
+      CompleteFinding(history, &finding);
     }
     finding.at_ns = txn.return_ns;
     finding.explanation = {
         absl::StrCat("client ", txn.client, " read all ", txn.accesses.size(),
-                     " accounts, ", SpanText(txn), "."),
+                     " accounts, ", TimeRangeText(txn), "."),
         absl::StrCat("The balances sum to ", sum, ". The initial sum was ",
                      *txn.expected_sum, ", and transfers do not change it."),
         "Violated property: the sum of all accounts never changes."};
     result.Add(std::move(finding));
   }
   result.steps = result.coverage;
-  result.summary = CountOf(result.coverage, "read") + " of all accounts";
+  result.summary =
+      PluralizedCount(result.coverage, "read") + " of all accounts";
   if (!result.holds()) {
     result.summary = absl::StrCat(result.violations, " of ", result.summary,
                                   " had a wrong sum", first);
   }
   if (result.coverage == 0) SetUntested("no client read all accounts", &result);
-  Finish(&result);
+  SortAndTrimFindings(&result);
   return result;
 }
 

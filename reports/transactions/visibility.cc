@@ -39,8 +39,9 @@ class VisibilityChecker {
   Visibility Run(std::uint64_t budget) {
     if (order_.cyclic()) return {CheckStatus::kInconclusive};
     for (const Dependency& edge : graph_->edges()) {
-      if (edge.needs > OrderOf(level_)) continue;
-      if (edge.IsOrder() || edge.kind == EdgeKind::kWr) edges_.push_back(edge);
+      if (edge.required_order > OrderOf(level_)) continue;
+      if (edge.IsSessionOrRealTime() || edge.kind == EdgeKind::kWr)
+        edges_.push_back(edge);
     }
     StableSortBy(edges_, [this](const Dependency& edge) {
       return order_.PositionOf(edge.from);
@@ -64,9 +65,9 @@ class VisibilityChecker {
  private:
   // Fills `visible_writers_`. At causal, a writer is in its own set.
   void PropagateVisibility() {
-    visible_writers_.assign(graph_->nodes(), {});
+    visible_writers_.assign(graph_->node_count(), {});
     // At read atomic: the node itself, and what the order puts before it.
-    std::vector<WriterSet> ordered(causal_ ? 0 : graph_->nodes());
+    std::vector<WriterSet> ordered(causal_ ? 0 : graph_->node_count());
     absl::flat_hash_map<std::uint32_t, std::size_t> bit_of;
     for (std::size_t i = 0; i < block_.size(); ++i) {
       (causal_ ? visible_writers_ : ordered)[block_[i]].Insert(i);
@@ -80,7 +81,7 @@ class VisibilityChecker {
          edge != edges_.end(); ++edge, ++steps_) {
       if (causal_) {
         visible_writers_[edge->to].Insert(visible_writers_[edge->from]);
-      } else if (edge->IsOrder()) {
+      } else if (edge->IsSessionOrRealTime()) {
         ordered[edge->to].Insert(ordered[edge->from]);
         visible_writers_[edge->to].Insert(ordered[edge->from]);
       } else if (const auto bit = bit_of.find(edge->from);
@@ -101,7 +102,7 @@ class VisibilityChecker {
       for (const RegisterTxn::Read& read : txns_[reader].reads) {
         ++steps_;
         const auto writers = of_key.find(read.key);
-        if (read.implied || writers == of_key.end()) continue;
+        if (read.implied_by_append || writers == of_key.end()) continue;
         for (std::size_t i = 0; i < writers->second.words.size(); ++i) {
           std::uint64_t bits =
               writers->second.words[i] & visible_writers_[reader].words[i];
@@ -153,8 +154,8 @@ class VisibilityChecker {
       return {complete ? CheckStatus::kHolds : CheckStatus::kInconclusive};
     }
     cycle->anomaly =
-        Variant(causal_ ? Anomaly::kCausality : Anomaly::kFracturedRead,
-                OrderOf(level_));
+        AnomalyVariant(causal_ ? Anomaly::kCausality : Anomaly::kFracturedRead,
+                       OrderOf(level_));
     return {CheckStatus::kViolated, std::move(cycle)};
   }
 

@@ -21,17 +21,17 @@ constexpr int kMaxKillsPerJob = 2;
 // If even one run in five has a verdict, 32 runs lack one in 0.1 % of
 // campaigns.
 constexpr std::uint64_t kMaxRunsWithoutVerdict = 32;
-constexpr int kWriteErrorExitCode =
-    74;  // EX_IOERR: a worker could not write its record
+// EX_IOERR: a worker could not write its record.
+constexpr int kWriteErrorExitCode = 74;
 
 }  // namespace
 
 Campaign::Campaign(const CampaignOptions& options, const SeedPlan* plan,
-                   const ResultsDir* results, Judge judge)
+                   const ResultsDir* results, RunAndJudgeFn judge)
     : options_(options),
       plan_(*plan),
       results_(results),
-      judge_(std::move(judge)) {}
+      run_and_judge_(std::move(judge)) {}
 
 RunRecord Campaign::NewRecord(const PlannedRun& run) const {
   const PlannedScenario& scenario = plan_.scenarios()[run.scenario];
@@ -63,16 +63,17 @@ absl::Status Campaign::Resume(bool force, const OnRecord& on_record) {
   for (std::size_t i = 0; i < plan_.scenarios().size(); ++i) {
     scenario_indexes_[plan_.scenarios()[i].path] = i;
   }
-  WR_ASSIGN_OR_RETURN(torn_, ReadNew(on_record));
-  resumed_ = completed_.size();
+  WR_ASSIGN_OR_RETURN(corrupt_lines_, ReadAppendedRecords(on_record));
+  resumed_runs_ = completed_.size();
   return absl::OkStatus();
 }
 
-absl::Status Campaign::Collect(const OnRecord& on_record) {
-  return ReadNew(on_record).status();
+absl::Status Campaign::LoadNewRecords(const OnRecord& on_record) {
+  return ReadAppendedRecords(on_record).status();
 }
 
-absl::StatusOr<std::uint64_t> Campaign::ReadNew(const OnRecord& on_record) {
+absl::StatusOr<std::uint64_t> Campaign::ReadAppendedRecords(
+    const OnRecord& on_record) {
   std::uint64_t torn = 0;
   const auto take = [&](const RunRecord& record) {
     if (!failure_.ok()) return;
@@ -82,42 +83,42 @@ absl::StatusOr<std::uint64_t> Campaign::ReadNew(const OnRecord& on_record) {
   };
   results_->Refresh();
   for (const std::string& path : results_->RecordFiles()) {
-    std::uint64_t& read = read_[path];
+    std::uint64_t& read = read_offsets_[path];
     WR_ASSIGN_OR_RETURN(const LogScan scan, ReadRecords(path, take, read));
-    read = scan.end;
-    torn += scan.torn;
+    read = scan.end_offset;
+    torn += scan.corrupt_lines;
   }
   if (!failure_.ok()) return failure_;
   return torn;
 }
 
-void Campaign::FindLost() {
-  if (options_.real_ns || (!options_.runs && !plan_.size())) return;
-  FindLostBefore(options_.runs.value_or(~std::uint64_t{0}), Part());
+void Campaign::FindLostRuns() {
+  if (options_.time_budget_ns || (!options_.max_runs && !plan_.size())) return;
+  FindLostRunsBefore(options_.max_runs.value_or(~std::uint64_t{0}), Part());
 }
 
-void Campaign::FindLostOf(const Part& part) {
+void Campaign::FindLostRunsOf(const Part& part) {
   std::uint64_t end = 0;
   std::size_t scenarios = 0;
-  std::ifstream(results_->EndPath(part)) >> end >> scenarios;
+  std::ifstream(results_->CompletionMarkerPath(part)) >> end >> scenarios;
   // With other scenarios, the same numbers mean other runs.
-  if (scenarios == plan_.scenarios().size()) FindLostBefore(end, part);
+  if (scenarios == plan_.scenarios().size()) FindLostRunsBefore(end, part);
 }
 
-void Campaign::FindLostBefore(std::uint64_t end, const Part& part) {
-  std::set<PlannedRun> lost(lost_.begin(), lost_.end());
+void Campaign::FindLostRunsBefore(std::uint64_t end, const Part& part) {
+  std::set<PlannedRun> lost(lost_runs_.begin(), lost_runs_.end());
   for (std::uint64_t n = 0; n < end; ++n) {
     const std::optional<PlannedRun> run = plan_.At(n);
     if (!run) break;
-    if (part.Has(plan_.scenarios()[run->scenario].path, run->seed) &&
+    if (part.ContainsRun(plan_.scenarios()[run->scenario].path, run->seed) &&
         !completed_.contains(*run)) {
       lost.insert(*run);
     }
   }
-  lost_.assign(lost.begin(), lost.end());
+  lost_runs_.assign(lost.begin(), lost.end());
 }
 
-absl::Status Campaign::EndPart() const {
+absl::Status Campaign::MarkPartComplete() const {
   WR_CHECK(results_ != nullptr && options_.part);
   // Write the end file under a temporary name and rename it, so that it exists
   // only when it is complete, on any file system.
@@ -128,31 +129,33 @@ absl::Status Campaign::EndPart() const {
         << std::flush)) {
     return absl::UnavailableError(absl::StrCat("cannot write ", fresh));
   }
-  std::filesystem::rename(fresh, results_->EndPath(*options_.part), error);
+  std::filesystem::rename(fresh, results_->CompletionMarkerPath(*options_.part),
+                          error);
   if (!error) return absl::OkStatus();
   return absl::UnavailableError(
       absl::StrCat("cannot record the end of the part: ", error.message()));
 }
 
 absl::Status Campaign::Run(const OnRecord& on_record,
-                           const WorkerPool::Tick& tick) {
+                           const WorkerPool::TickCallback& tick) {
   began_ns_ = HostNanos();
   RunRound(on_record, tick);
-  while (probes_needed_ > probes_ended_ && HasTimeLeft() && tick()) {
-    probes_ended_ = probes_needed_;
-    if (prepare_) prepare_(probes_ended_);
+  while (last_needed_probe_seed_ > last_done_probe_seed_ && HasTimeLeft() &&
+         tick()) {
+    last_done_probe_seed_ = last_needed_probe_seed_;
+    if (on_probes_done_) on_probes_done_(last_done_probe_seed_);
     RunRound(on_record, tick);
   }
   return failure_;
 }
 
 void Campaign::RunRound(const OnRecord& on_record,
-                        const WorkerPool::Tick& tick) {
+                        const WorkerPool::TickCallback& tick) {
   WorkerPool pool(
       options_.pool, [this](std::uint64_t job) { return RunJob(job); },
       [this](int worker) { InitWorker(worker); });
   do {
-    pool.Run([this] { return Next(); },
+    pool.Run([this] { return NextJob(); },
              [this, &on_record](const JobResult& result) {
                OnJobDone(result, on_record);
              },
@@ -162,10 +165,10 @@ void Campaign::RunRound(const OnRecord& on_record,
 
 bool Campaign::HasTimeLeft() const {
   if (!failure_.ok()) return false;
-  if (!options_.real_ns || next_job_ < options_.min_runs) return true;
+  if (!options_.time_budget_ns || next_job_ < options_.min_runs) return true;
   const bool is_futile = tally_.inconclusive == tally_.runs &&
-                         tally_.runs - resumed_ >= kMaxRunsWithoutVerdict;
-  return !is_futile && HostNanos() - began_ns_ < *options_.real_ns;
+                         tally_.runs - resumed_runs_ >= kMaxRunsWithoutVerdict;
+  return !is_futile && HostNanos() - began_ns_ < *options_.time_budget_ns;
 }
 
 // True if runs were put back into the queue for a retry.
@@ -173,24 +176,25 @@ bool Campaign::Unfinished() const {
   return failure_.ok() && !jobs_to_retry_.empty();
 }
 
-std::optional<std::uint64_t> Campaign::Next() {
+std::optional<std::uint64_t> Campaign::NextJob() {
   if (!jobs_to_retry_.empty() && failure_.ok()) {
     const std::uint64_t job = jobs_to_retry_.front();
     jobs_to_retry_.pop_front();
     return job;
   }
   while (HasTimeLeft()) {
-    if (options_.runs && next_job_ >= *options_.runs) return std::nullopt;
+    if (options_.max_runs && next_job_ >= *options_.max_runs)
+      return std::nullopt;
     const std::optional<PlannedRun> run = plan_.At(next_job_);
     if (!run) return std::nullopt;
     const std::string& path = plan_.scenarios()[run->scenario].path;
-    if ((options_.part && !options_.part->Has(path, run->seed)) ||
+    if ((options_.part && !options_.part->ContainsRun(path, run->seed)) ||
         completed_.contains(*run)) {
       ++next_job_;
       continue;
     }
-    probes_needed_ = plan_.LastProbeFor(*run);
-    if (probes_needed_ > probes_ended_) return std::nullopt;
+    last_needed_probe_seed_ = plan_.LastProbeFor(*run);
+    if (last_needed_probe_seed_ > last_done_probe_seed_) return std::nullopt;
     return next_job_++;
   }
   return std::nullopt;
@@ -209,7 +213,7 @@ std::string Campaign::RunJob(std::uint64_t job) {
   const PlannedRun run = *plan_.At(job);
   const std::int64_t real = HostNanos();
   const std::int64_t cpu = CpuNanosWithChildren();
-  RunRecord record = judge_(plan_.scenarios()[run.scenario], run.seed);
+  RunRecord record = run_and_judge_(plan_.scenarios()[run.scenario], run.seed);
   const RunRecord blank = NewRecord(run);
   record.scenario = blank.scenario;
   record.identity = blank.identity;
@@ -234,7 +238,7 @@ void Campaign::AcceptRecord(const RunRecord& record,
   if (on_record) on_record(record, new_bucket);
 }
 
-void Campaign::MarkLost(const PlannedRun& run) { lost_.push_back(run); }
+void Campaign::MarkLost(const PlannedRun& run) { lost_runs_.push_back(run); }
 
 std::optional<RunRecord> Campaign::FindWrittenRecord(
     const JobResult& result) const {
@@ -256,10 +260,11 @@ RunRecord Campaign::RecordOfWorkerFailure(const JobResult& result) const {
   record.cpu_ns = result.cpu_ns;
   ClassifyFailure(SignatureOf(result), plan_.scenarios()[run.scenario].known,
                   &record);
-  record.summary = result.fate != JobOutcome::kOutOfMemory
-                       ? WorkerFailureText(result)
-                       : absl::StrCat("exceeded the memory limit of ",
-                                      options_.pool.worker_bytes >> 20, " MiB");
+  record.summary =
+      result.outcome != JobOutcome::kOutOfMemory
+          ? WorkerFailureText(result)
+          : absl::StrCat("exceeded the memory limit of ",
+                         options_.pool.max_worker_bytes >> 20, " MiB");
   if (const NodeMemory& largest = result.largest_node; !largest.node.empty()) {
     absl::StrAppend(&record.summary, "; ", largest.node, " used ",
                     largest.bytes >> 20, " MiB");
@@ -274,7 +279,7 @@ void Campaign::HandleWorkerFailure(const JobResult& result,
     return AcceptRecord(*written, on_record);
   }
   if (KilledFromOutside(result)) {
-    if (++kills_[result.job] < kMaxKillsPerJob) {
+    if (++kills_by_job_[result.job] < kMaxKillsPerJob) {
       jobs_to_retry_.push_back(result.job);
     } else {
       MarkLost(*plan_.At(result.job));
@@ -298,7 +303,7 @@ void Campaign::HandleWorkerFailure(const JobResult& result,
 }
 
 void Campaign::OnJobDone(const JobResult& result, const OnRecord& on_record) {
-  if (result.fate != JobOutcome::kCompleted)
+  if (result.outcome != JobOutcome::kCompleted)
     return HandleWorkerFailure(result, on_record);
   const absl::StatusOr<RunRecord> record = DecodeRecord(result.output);
   WR_CHECK(record.ok());

@@ -32,7 +32,7 @@ void AddFailure(const Failure& failure, Signature signature,
 
 void SetVerdict(RunRecord* record) {
   const bool is_new = !record->signature.rule.empty();
-  record->verdict = is_new ? RunVerdict::kFailed : RunVerdict::kKnown;
+  record->verdict = is_new ? RunVerdict::kFailed : RunVerdict::kKnownFailure;
   if (is_new) record->known.clear();
 }
 
@@ -40,7 +40,7 @@ void SetVerdict(RunRecord* record) {
 
 void ClassifyFailure(const Verdict& verdict,
                      std::span<const KnownFailure> known, RunRecord* record) {
-  if (verdict.failing() == nullptr)
+  if (verdict.failing_violation() == nullptr)
     return ClassifyFailure(*SignatureOf(verdict), known, record);
   for (const Violation& violation : verdict.violations) {
     if (!violation.waived)

@@ -14,7 +14,7 @@ namespace wringer::sim {
 
 struct KnownFailure {
   std::string path;  // of its file
-  KnownSpec spec;
+  KnownFailuresSpec spec;
 };
 
 // Sets the verdict, the signatures and the known files of a failed run. It is

@@ -19,7 +19,7 @@ using swarm::Site;
 constexpr std::size_t kMaxSitesPerRun = 1000;
 constexpr std::size_t kMinMessageBytes = 4;
 // A shorter text may be only the prefix that many lines have.
-constexpr std::size_t kDistinctBytes = 12;
+constexpr std::size_t kMinDistinctiveBytes = 12;
 
 std::vector<ServiceNodes> ServicesIn(const Scenario& scenario) {
   return SystemOf(scenario).ServicesOf(scenario);
@@ -38,7 +38,8 @@ Slice ConstantPart(const LogEntry& entry) {
   Slice longest;
   for (Slice part : absl::StrSplit(entry.pattern, '#')) {
     part = absl::StripAsciiWhitespace(part);
-    if (part.size() > longest.size() && absl::StrContains(entry.text, part))
+    if (part.size() > longest.size() &&
+        absl::StrContains(entry.first_line, part))
       longest = part;
   }
   return longest;
@@ -46,9 +47,10 @@ Slice ConstantPart(const LogEntry& entry) {
 
 bool IsDistinct(Slice text, const LogSummary& log) {
   const auto other_message = [text](const LogEntry& entry) {
-    return absl::StrContains(entry.text, text) && ConstantPart(entry) != text;
+    return absl::StrContains(entry.first_line, text) &&
+           ConstantPart(entry) != text;
   };
-  return text.size() >= kDistinctBytes ||
+  return text.size() >= kMinDistinctiveBytes ||
          (text.size() >= kMinMessageBytes &&
           absl::c_none_of(log.entries(), other_message));
 }
@@ -65,10 +67,10 @@ NamedCounts FaultsBySite(const Scenario& scenario, const Ledger& ledger) {
   std::map<std::string, std::uint64_t> faults;
   for (const LedgerEntry& entry : ledger.entries()) {
     const FaultTrigger& trigger = entry.fault.trigger;
-    Site site{.text = trigger.text};
+    Site site{.pattern = trigger.text};
     if (trigger.kind == Kind::kCall) {
       site.call = trigger.text;
-      site.text = trigger.file.empty() ? "*" : trigger.file;
+      site.pattern = trigger.file.empty() ? "*" : trigger.file;
     } else if (trigger.kind == Kind::kLog || trigger.kind == Kind::kFunction) {
       site.call = trigger.kind == Kind::kLog ? swarm::kLogCall : "function";
     } else {
@@ -97,7 +99,7 @@ Site* SiteCounter::Find(NodeId node, Slice call, std::string text) {
   if (const auto known = sites_.find(key); known != sites_.end())
     return &known->second;
   const Site site{service->name, std::string(call), std::get<2>(key)};
-  if (sites_.size() == kMaxSitesPerRun || !reports::IsUtf8(site.text))
+  if (sites_.size() == kMaxSitesPerRun || !reports::IsUtf8(site.pattern))
     return nullptr;
   return &sites_.emplace(std::move(key), site).first->second;
 }
@@ -106,9 +108,10 @@ void SiteCounter::CountCall(NodeId node, Slice call, Slice file,
                             std::optional<Nanos> at) {
   if (at >= load_length_) return;
   if (call == swarm::kLogCall) return log_.Add(node, at.value_or(-1), file);
-  Site* const site = Find(
-      node, call, IsSocket(file) ? std::string(file) : swarm::PatternOf(file));
-  if (site != nullptr) ++(at ? site->visits : site->visits_at_start);
+  Site* const site =
+      Find(node, call,
+           IsSocket(file) ? std::string(file) : swarm::PathPatternOf(file));
+  if (site != nullptr) ++(at ? site->visits : site->visits_before_load);
 }
 
 void SiteCounter::CountMessages() {

@@ -13,7 +13,7 @@
 namespace wringer::sim {
 namespace {
 
-absl::Status Failure(Slice what, Slice path) {
+absl::Status IoErrorFromErrno(Slice what, Slice path) {
   return absl::UnavailableError(
       absl::StrCat(what, " \"", path, "\": ", std::strerror(errno)));
 }
@@ -44,9 +44,9 @@ bool EndTornLine(int fd) {
 absl::StatusOr<RecordWriter> RecordWriter::Open(const std::string& path) {
   const int fd =
       ::open(path.c_str(), O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC, 0666);
-  if (fd < 0) return Failure("cannot open", path);
+  if (fd < 0) return IoErrorFromErrno("cannot open", path);
   RecordWriter writer(fd);
-  if (!EndTornLine(fd)) return Failure("cannot append to", path);
+  if (!EndTornLine(fd)) return IoErrorFromErrno("cannot append to", path);
   return writer;
 }
 
@@ -60,7 +60,7 @@ RecordWriter::~RecordWriter() {
 
 absl::Status RecordWriter::Append(const RunRecord& record) {
   if (!WriteAll(fd_, EncodeRecord(record) + "\n")) {
-    return Failure("cannot append to", "run records");
+    return IoErrorFromErrno("cannot append to", "run records");
   }
   return absl::OkStatus();
 }
@@ -72,13 +72,13 @@ absl::StatusOr<LogScan> ReadRecords(
   if (!file) return absl::NotFoundError(absl::StrCat("no records in ", path));
   file.seekg(static_cast<std::streamoff>(from));
   LogScan scan;
-  scan.end = from;
+  scan.end_offset = from;
   std::string line;
   while (std::getline(file, line)) {
-    if (!file.eof()) scan.end += line.size() + 1;
+    if (!file.eof()) scan.end_offset += line.size() + 1;
     const absl::StatusOr<RunRecord> record = DecodeRecord(line);
     if (!record.ok()) {
-      ++scan.torn;
+      ++scan.corrupt_lines;
       continue;
     }
     visit(*record);

@@ -42,10 +42,11 @@ class RecordWriter {
 };
 
 struct LogScan {
-  std::uint64_t torn = 0;  // skipped lines: incomplete or in another format
+  // Skipped lines: incomplete or in another format.
+  std::uint64_t corrupt_lines = 0;
   // The end of the last complete line. To read only what is appended later,
   // start here.
-  std::uint64_t end = 0;
+  std::uint64_t end_offset = 0;
 };
 
 // Calls `visit` for every valid record at offset `from` or later, in order.

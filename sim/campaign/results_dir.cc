@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 // After a campaign was killed, its workers hold the lock for a few moments
 // longer.
 constexpr int kLockTries = 30;
-constexpr timespec kLockPause = {0, 100'000'000};
+constexpr timespec kLockRetryDelay = {0, 100'000'000};
 
 std::string DateTime() {
   const time_t now = ::time(nullptr);
@@ -67,7 +67,7 @@ absl::Status UpdateLatestLink(const fs::path& root, const std::string& name) {
 }
 
 // Whether no campaign holds the lock of the directory.
-bool IsIdle(const std::string& path) {
+bool IsUnlocked(const std::string& path) {
   const int fd = ::open((path + "/.lock").c_str(), O_RDWR | O_CLOEXEC);
   if (fd < 0) return true;
   const bool idle = ::flock(fd, LOCK_EX | LOCK_NB) == 0;
@@ -155,7 +155,7 @@ absl::StatusOr<ResultsDir> ResultsDir::Create(const std::string& root,
   return dir;
 }
 
-bool Part::Has(Slice scenario, std::uint64_t seed) const {
+bool Part::ContainsRun(Slice scenario, std::uint64_t seed) const {
   return (Hash64(scenario) % count + seed % count) % count == number - 1;
 }
 
@@ -175,7 +175,7 @@ absl::StatusOr<Part> ParsePart(Slice text) {
                    "\": expected K/N, such as 3/8, with K from 1 to N"));
 }
 
-std::string ResolvedResults(const std::string& path) {
+std::string ResolveResultsPath(const std::string& path) {
   std::error_code error;
   fs::path link = path;
   // "latest/" and "latest/." name the link, too.
@@ -185,7 +185,7 @@ std::string ResolvedResults(const std::string& path) {
   }
   // Follow only links whose target exists, because links may form a loop.
   if (!fs::is_symlink(link, error) || !fs::exists(link, error)) return path;
-  return ResolvedResults(
+  return ResolveResultsPath(
       (link.parent_path() / fs::read_symlink(link, error)).string());
 }
 
@@ -193,7 +193,7 @@ namespace {
 
 absl::StatusOr<std::string> FindResults(const std::string& path) {
   std::error_code error;
-  const std::string real = ResolvedResults(path);
+  const std::string real = ResolveResultsPath(path);
   if (fs::is_directory(fs::path(real) / "parts", error)) return real;
   std::string message =
       absl::StrCat("no sweep or comparison results found in \"", path, "\"");
@@ -217,14 +217,15 @@ absl::StatusOr<ResultsDir> ResultsDir::Open(const std::string& path) {
   return dir;
 }
 
-absl::StatusOr<ResultsDir> ResultsDir::Join(const std::string& path,
-                                            const Part& part) {
+absl::StatusOr<ResultsDir> ResultsDir::OpenForPart(const std::string& path,
+                                                   const Part& part) {
   WR_ASSIGN_OR_RETURN(const std::string real, FindResults(path));
   ResultsDir dir(real);
   dir.part_ = part;
   char host[65] = "host";
   ::gethostname(host, sizeof(host) - 1);
-  dir.prefix_ = absl::StrCat(part.Name(), ".", host, "-", ::getpid(), ".");
+  dir.record_file_prefix_ =
+      absl::StrCat(part.Name(), ".", host, "-", ::getpid(), ".");
   return dir;
 }
 
@@ -236,7 +237,7 @@ absl::Status ResultsDir::Lock() {
   }
   for (int i = 0; i < kLockTries; ++i) {
     if (::flock(lock_fd_, LOCK_EX | LOCK_NB) == 0) return absl::OkStatus();
-    ::nanosleep(&kLockPause, nullptr);
+    ::nanosleep(&kLockRetryDelay, nullptr);
   }
   return absl::FailedPreconditionError(
       absl::StrCat("a campaign is still running in \"", path_, "\""));
@@ -246,7 +247,7 @@ ResultsDir::ResultsDir(ResultsDir&& other) noexcept
     : path_(std::move(other.path_)),
       lock_fd_(other.lock_fd_),
       part_(other.part_),
-      prefix_(std::move(other.prefix_)) {
+      record_file_prefix_(std::move(other.record_file_prefix_)) {
   other.lock_fd_ = -1;
 }
 
@@ -260,7 +261,7 @@ std::string ResultsDir::File(Slice name) const {
 
 std::string ResultsDir::RecordPath(int worker) const {
   const std::string writer = worker < 0 ? "collector" : absl::StrCat(worker);
-  return File(absl::StrCat("parts/", prefix_, writer, ".jsonl"));
+  return File(absl::StrCat("parts/", record_file_prefix_, writer, ".jsonl"));
 }
 
 std::vector<std::string> ResultsDir::RecordFiles() const {
@@ -279,7 +280,7 @@ std::vector<std::string> ResultsDir::RecordFiles() const {
   return files;
 }
 
-std::string ResultsDir::EndPath(const Part& part) const {
+std::string ResultsDir::CompletionMarkerPath(const Part& part) const {
   return File(absl::StrCat("parts/", part.Name(), ".end"));
 }
 
@@ -314,7 +315,7 @@ std::size_t PruneResults(const std::string& root, Slice command,
     const std::string name = fs::path(path).filename().string();
     const Slice label = Slice(name).substr(kDatePattern.size());
     if (!absl::StartsWith(label, absl::StrCat(command, "-"))) continue;
-    if (++seen <= keep || name == latest || !IsIdle(path)) continue;
+    if (++seen <= keep || name == latest || !IsUnlocked(path)) continue;
     if (HasUnreportedFailure(path)) continue;
     if (RemoveRecords(path)) ++gone;
   }

@@ -38,7 +38,7 @@ absl::StatusOr<std::string> MakeDatedDirectory(const std::string& root,
                                                Slice label);
 
 // Resolves a link such as `root`/latest; returns any other path unchanged.
-std::string ResolvedResults(const std::string& path);
+std::string ResolveResultsPath(const std::string& path);
 
 // A part of a campaign that runs in its own process, usually on its own
 // machine.
@@ -49,7 +49,7 @@ struct Part {
   // Whether the run belongs to this part. Depends only on the arguments, so
   // all processes of a campaign agree. Each part gets an equal share of the
   // seeds of each scenario.
-  bool Has(Slice scenario, std::uint64_t seed) const;
+  bool ContainsRun(Slice scenario, std::uint64_t seed) const;
   // For file names: "3-of-8".
   std::string Name() const;
 };
@@ -70,8 +70,8 @@ class ResultsDir {
   // Opens an existing directory to add the records of a part. Another process
   // may be the collector, and an earlier process of this part may still be
   // alive. Returns kNotFound if the directory has no results.
-  static absl::StatusOr<ResultsDir> Join(const std::string& path,
-                                         const Part& part);
+  static absl::StatusOr<ResultsDir> OpenForPart(const std::string& path,
+                                                const Part& part);
   ~ResultsDir();
   ResultsDir(ResultsDir&& other) noexcept;
   ResultsDir& operator=(ResultsDir&&) = delete;
@@ -82,11 +82,11 @@ class ResultsDir {
   std::string File(Slice name) const;
   // `worker`: 0, 1, ...; -1 for the collector.
   std::string RecordPath(int worker) const;
-  // The paths of all record files, sorted by name. After Join, files that
-  // cannot contain a run of this part are left out.
+  // The paths of all record files, sorted by name. After OpenForPart, files
+  // that cannot contain a run of this part are left out.
   std::vector<std::string> RecordFiles() const;
   // The file that says that a part is complete.
-  std::string EndPath(const Part& part) const;
+  std::string CompletionMarkerPath(const Part& part) const;
   // Makes a network file system show the files that other machines have just
   // created. It creates and removes a file, which invalidates the cached
   // listing of the directory.
@@ -98,8 +98,8 @@ class ResultsDir {
 
   std::string path_;
   int lock_fd_ = -1;
-  std::optional<Part> part_;  // after Join
-  std::string prefix_;        // prefix of the names of record files
+  std::optional<Part> part_;        // after OpenForPart
+  std::string record_file_prefix_;  // prefix of the names of record files
 };
 
 // The number of sweeps, and of comparisons, that keep their run records.

@@ -21,12 +21,12 @@
 namespace wringer::sim {
 namespace {
 
-void Count(const RunResult& result, RunRecord* record) {
+void FillCounters(const RunResult& result, RunRecord* record) {
   record->digest = result.digest;
   record->events = result.events;
   record->operations = result.metrics.operations.called;
   record->operations_ok = result.metrics.operations.ok;
-  record->simulated_ns = result.ended;
+  record->simulated_ns = result.ended_at;
   const auto tally = result.ledger.Tally();
   for (std::size_t i = 0; i < tally.size(); ++i) {
     const FaultTally& kind = tally[i];
@@ -37,7 +37,7 @@ void Count(const RunResult& result, RunRecord* record) {
   }
   record->caveats = result.caveats;
   const FinalReadFacts& reads = result.liveness.final_reads;
-  if (!reads.refusing.empty()) {
+  if (!reads.refusing_nodes.empty()) {
     record->caveats.push_back("some nodes refused the final reads");
   }
   for (const auto& [mark, count] : result.marks) {
@@ -57,7 +57,7 @@ void AddOnce(std::string text, std::vector<std::string>* list) {
   if (!absl::c_linear_search(*list, text)) list->push_back(std::move(text));
 }
 
-void ListViolated(const JudgedRun& run, RunRecord* record) {
+void ListViolatedRules(const JudgedRun& run, RunRecord* record) {
   for (const Violation& violation : run.verdict.violations) {
     if (violation.waived) continue;
     AddOnce(std::string(Info(violation.rule).id), &record->violated);
@@ -75,7 +75,7 @@ void ListViolated(const JudgedRun& run, RunRecord* record) {
 }
 
 // REQUIRES: record->violated is complete.
-void ListAllowed(const JudgedRun& run, RunRecord* record) {
+void ListAllowedViolations(const JudgedRun& run, RunRecord* record) {
   for (const RuleResult& one : run.verdict.rules) {
     if (one.status != RuleStatus::kViolated ||
         Info(one.rule).kind == RuleKind::kValidity) {
@@ -110,25 +110,25 @@ void ListRules(const RunResult& result, const Verdict& verdict,
   for (const auto& [rule, was] : tested) {
     record->checks.emplace_back(Info(rule).id, was ? 1 : 0);
   }
-  record->slow =
-      absl::c_any_of(result.liveness.outages,
-                     [](const Outage& outage) { return outage.slow; });
+  record->slow = absl::c_any_of(
+      result.liveness.outages,
+      [](const Outage& outage) { return outage.only_poor_performance; });
   for (const Invariant& one : result.invariants) {
     if (one.rule != Rule::kSometimes) {
-      record->assertions.emplace_back(AssertionName(one),
-                                      one.held > 0 || one.failure ? 1 : 0);
+      record->assertions.emplace_back(
+          AssertionName(one), one.times_held > 0 || one.failure ? 1 : 0);
       continue;
     }
     record->checks.emplace_back(absl::StrCat(kSometimesPrefix, one.name),
-                                one.held > 0 ? 1 : 0);
+                                one.times_held > 0 ? 1 : 0);
   }
   for (const Waiver waiver : waivers) {
     record->waivers.emplace_back(Info(waiver).id, 1);
   }
 }
 
-std::uint64_t Digits(std::uint64_t number) {
-  return number == 0 ? 0 : 1 + Digits(number / 10);
+std::uint64_t DecimalDigitCount(std::uint64_t number) {
+  return number == 0 ? 0 : 1 + DecimalDigitCount(number / 10);
 }
 
 // Wrong or lost data outranks a permanent outage, which outranks everything
@@ -136,15 +136,15 @@ std::uint64_t Digits(std::uint64_t number) {
 std::uint64_t SeverityOf(const Verdict& verdict, const Violation& violation) {
   constexpr std::uint64_t kTier = 100;
   if (const reports::CheckResult* const check = verdict.CheckOf(violation))
-    return 2 * kTier + Digits(check->violations);
+    return 2 * kTier + DecimalDigitCount(check->violations);
   if (violation.rule >= Rule::kAnswers && violation.rule <= Rule::kNodesRecover)
     return kTier;
-  return Digits(std::uint64_t(violation.time.length() / kSecond));
+  return DecimalDigitCount(std::uint64_t(violation.time.length() / kSecond));
 }
 
 // Makes the violation under which the run is filed the principal one.
-void Conclude(const RunRequest& run, const RunResult& result, Verdict* verdict,
-              RunRecord* record) {
+void RecordVerdict(const RunRequest& run, const RunResult& result,
+                   Verdict* verdict, RunRecord* record) {
   const JudgedRun judged{run.scenario, result, *verdict};
   if (verdict->passed()) {
     record->summary = RegressionRemark(judged);
@@ -156,18 +156,18 @@ void Conclude(const RunRequest& run, const RunResult& result, Verdict* verdict,
     record->summary = WhyUndecided(judged);
     return;
   }
-  ClassifyFailure(*verdict, run.known, record);
+  ClassifyFailure(*verdict, run.known_failures, record);
   MakePrincipal(record->signature, verdict);
   record->summary =
       BriefReportOf({run.scenario, result, *verdict, "", ""}).headline;
-  if (run.finding != nullptr && verdict->failing() != nullptr)
-    *run.finding = SummaryOf(judged, *verdict->failing());
+  if (run.finding != nullptr && verdict->failing_violation() != nullptr)
+    *run.finding = SummaryOf(judged, *verdict->failing_violation());
   for (const Violation& violation : verdict->violations) {
     if (!violation.waived)
       record->severity =
           std::max(record->severity, SeverityOf(*verdict, violation));
   }
-  ListViolated(judged, record);
+  ListViolatedRules(judged, record);
 }
 
 void ListSteps(const JudgedRun& run, RunRecord* record) {
@@ -208,8 +208,8 @@ RunRecord RecordOfStartFailure(Slice why) {
 RunRecord RunAndJudge(const RunRequest& run) {
   RunOptions options;
   options.seed = run.seed;
-  options.replay_line = run.replay;
-  options.stacks = run.stacks;
+  options.replay_line = run.replay_command;
+  options.stack_cache = run.stacks;
   RunRecord record;
   const HostSystem* const host = HostSystemOf(run.scenario);
   const bool measures_coverage = host != nullptr && run.coverage != nullptr;
@@ -227,12 +227,13 @@ RunRecord RunAndJudge(const RunRequest& run) {
   }
   if (measures_coverage) {
     for (PackageCoverage& one : host->TakeNewCoverage(run.coverage)) {
-      record.new_functions.push_back(
-          {one.program, one.package, one.functions, std::move(one.reached)});
+      record.new_functions.push_back({one.program, one.package,
+                                      one.function_count,
+                                      std::move(one.reached_functions)});
     }
   }
   if (!result.ok()) return RecordOfStartFailure(result.status().message());
-  Count(*result, &record);
+  FillCounters(*result, &record);
   record.sites = FaultsBySite(run.scenario, result->ledger);
   if (counter) record.reached = std::move(*counter).Sites();
   if (counter && run.on_sites) run.on_sites(*result, record.reached);
@@ -256,7 +257,7 @@ RunRecord RunAndJudge(const RunRequest& run) {
     verdict.untested = false;
   }
   const System& system = SystemOf(run.scenario);
-  record.model = system.WordsFor(run.scenario).model;
+  record.model = system.DescriptionOf(run.scenario).model;
   if (record.model.empty()) record.model = std::string(system.name());
   // If no check had anything to check, no answer was judged.
   const bool tested = absl::c_any_of(verdict.rules, [](const RuleResult& one) {
@@ -265,8 +266,8 @@ RunRecord RunAndJudge(const RunRequest& run) {
   if (verdict.coverage && tested) {
     record.coverage = {verdict.coverage->responses, verdict.coverage->judged};
   }
-  Conclude(run, *result, &verdict, &record);
-  ListAllowed(judged, &record);
+  RecordVerdict(run, *result, &verdict, &record);
+  ListAllowedViolations(judged, &record);
   return record;
 }
 

@@ -25,7 +25,7 @@ struct RunRequest {
   const Scenario& scenario;
   std::uint64_t seed = 0;
   // The command that repeats the run; printed when a WR_CHECK fails.
-  std::string replay;
+  std::string replay_command;
   // If true, a run that misses a mark or a step does not fail, and a run that
   // tested nothing is not inconclusive, because other runs of the sweep may
   // reach the mark or test something. RunRecord::untested says if the run
@@ -35,7 +35,7 @@ struct RunRequest {
   // If set, RunRecord::new_functions is filled in for systems whose nodes are
   // programs. See HostSystem::MeasureCoverage.
   SystemData* coverage = nullptr;
-  std::span<const KnownFailure> known{};
+  std::span<const KnownFailure> known_failures{};
   // If set, receives what the check of a failed run has found, for callers that
   // show no report.
   std::string* finding = nullptr;

@@ -20,7 +20,7 @@ constexpr char kRecordFormat[] = "wringer-record-2";
 constexpr char kExpectedViolation[] = "expected-violation";
 constexpr char kCrcField[] = ",\"crc\":\"";
 // The end of a line: kCrcField, 8 hex digits, a quote and a brace.
-constexpr std::size_t kCrcTail = sizeof(kCrcField) - 1 + 8 + 2;
+constexpr std::size_t kCrcSuffixBytes = sizeof(kCrcField) - 1 + 8 + 2;
 
 void WriteCounts(const NamedCounts& counts, JsonWriter* json) {
   json->Object();
@@ -76,22 +76,23 @@ void ReadCoverage(const Json* object, RunCoverage* coverage) {
 }
 
 // Each site is an array: service, call, text, visits, and those at the start.
-void WriteReached(const RunRecord& record, JsonWriter* json) {
+void WriteReachedSites(const RunRecord& record, JsonWriter* json) {
   json->Array();
   for (const swarm::Site& site : record.reached) {
-    json->Array().String(site.service).String(site.call).String(site.text);
-    json->Uint(site.visits).Uint(site.visits_at_start).End();
+    json->Array().String(site.service).String(site.call).String(site.pattern);
+    json->Uint(site.visits).Uint(site.visits_before_load).End();
   }
   json->End();
 }
 
-void ReadReached(const Json* array, RunRecord* record) {
+void ReadReachedSites(const Json* array, RunRecord* record) {
   if (array == nullptr) return;
   for (const Json& row : array->items) {
     const std::vector<Json>& five = row.items;
     if (five.size() != 5) continue;
     swarm::Site site{five[0].text, five[1].text, five[2].text};
-    if (five[3].GetUint(&site.visits) && five[4].GetUint(&site.visits_at_start))
+    if (five[3].GetUint(&site.visits) &&
+        five[4].GetUint(&site.visits_before_load))
       record->reached.push_back(std::move(site));
   }
 }
@@ -100,7 +101,10 @@ void ReadReached(const Json* array, RunRecord* record) {
 void WriteFunctions(const RunRecord& record, JsonWriter* json) {
   json->Array();
   for (const ReachedFunctions& one : record.new_functions) {
-    json->Array().String(one.program).String(one.package).Uint(one.functions);
+    json->Array()
+        .String(one.program)
+        .String(one.package)
+        .Uint(one.function_count);
     for (const std::uint32_t number : one.reached) json->Uint(number);
     json->End();
   }
@@ -115,7 +119,7 @@ void ReadFunctions(const Json* environment, RunRecord* record) {
     const std::vector<Json>& items = package.items;
     if (items.size() < 3) continue;
     ReachedFunctions one{items[0].text, items[1].text, 0, {}};
-    items[2].GetUint(&one.functions);
+    items[2].GetUint(&one.function_count);
     for (std::size_t i = 3; i < items.size(); ++i) {
       std::uint64_t number = 0;
       if (items[i].GetUint(&number))
@@ -168,8 +172,9 @@ class Reader {
 
 bool FindVerdict(Slice name, RunVerdict* verdict) {
   if (name == kExpectedViolation) name = RunVerdictName(RunVerdict::kPassed);
-  for (const RunVerdict v : {RunVerdict::kPassed, RunVerdict::kFailed,
-                             RunVerdict::kInconclusive, RunVerdict::kKnown}) {
+  for (const RunVerdict v :
+       {RunVerdict::kPassed, RunVerdict::kFailed, RunVerdict::kInconclusive,
+        RunVerdict::kKnownFailure}) {
     if (RunVerdictName(v) != name) continue;
     *verdict = v;
     return true;
@@ -185,7 +190,7 @@ Slice RunVerdictName(RunVerdict verdict) {
       return "passed";
     case RunVerdict::kFailed:
       return "failed";
-    case RunVerdict::kKnown:
+    case RunVerdict::kKnownFailure:
       return "known";
     case RunVerdict::kInconclusive:
       break;
@@ -254,7 +259,7 @@ std::string EncodeRecord(const RunRecord& r) {
     json.Key("sites");
     WriteCounts(r.sites, &json);
   }
-  if (!r.reached.empty()) WriteReached(r, &json.Key("reached"));
+  if (!r.reached.empty()) WriteReachedSites(r, &json.Key("reached"));
   json.Key("marks");
   WriteCounts(r.marks, &json);
   json.Key("mutants");
@@ -275,8 +280,8 @@ std::string EncodeRecord(const RunRecord& r) {
 }
 
 absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
-  if (line.size() <= kCrcTail) return absl::DataLossError("too short");
-  const Slice body = line.substr(0, line.size() - kCrcTail);
+  if (line.size() <= kCrcSuffixBytes) return absl::DataLossError("too short");
+  const Slice body = line.substr(0, line.size() - kCrcSuffixBytes);
   const Slice tail = line.substr(body.size());
   const std::string expected =
       absl::StrCat(kCrcField, absl::StrFormat("%08x", Crc32c(body)), "\"}");
@@ -328,7 +333,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
     }
   }
   r.sites = ReadCounts(json->Find("sites"));
-  ReadReached(json->Find("reached"), &r);
+  ReadReachedSites(json->Find("reached"), &r);
   r.marks = ReadCounts(json->Find("marks"));
   r.mutants = ReadCounts(json->Find("mutants"));
   Reader host(json->Find("environment"));

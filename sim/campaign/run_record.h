@@ -30,7 +30,8 @@ enum class RunVerdict : std::uint8_t {
   kPassed,
   kFailed,
   kInconclusive,
-  kKnown,  // it has failed, but committed files match all of its violations
+  // It has failed, but committed files match all of its violations.
+  kKnownFailure,
 };
 Slice RunVerdictName(RunVerdict verdict);  // "passed", ...
 
@@ -63,8 +64,8 @@ struct RunCoverage {
 struct ReachedFunctions {
   std::string program;  // the path of the executable
   std::string package;
-  std::uint64_t functions = 0;         // in the package
-  std::vector<std::uint32_t> reached;  // numbers below `functions`
+  std::uint64_t function_count = 0;    // in the package
+  std::vector<std::uint32_t> reached;  // numbers below `function_count`
   bool operator==(const ReachedFunctions&) const = default;
 };
 
@@ -79,13 +80,13 @@ struct RunRecord {
   // known.
   Signature signature;
   std::vector<Signature> also;     // of its other violations that are not known
-  std::vector<std::string> known;  // if kKnown: the files that match it
+  std::vector<std::string> known;  // if kKnownFailure: the files that match it
   // The violation that the scenario expects, if the run shows it and no other
   // violation fails the run. The verdict is then kPassed, which the JSON
   // shows as "expected-violation".
   std::string expected;
-  std::uint64_t severity =
-      0;  // ranks the examples of a bucket; 0 unless failed
+  // Ranks the examples of a bucket; 0 unless failed.
+  std::uint64_t severity = 0;
   std::string summary;
 
   // Why the run tested nothing although it did not fail, for example "none of 2
@@ -117,8 +118,8 @@ struct RunRecord {
   std::uint64_t operations_ok = 0;
   std::int64_t simulated_ns = 0;
   std::vector<std::pair<std::string, FaultCounts>> faults;  // by kind
-  std::vector<std::string>
-      steps;  // the ids of the required steps that happened
+  // The ids of the required steps that happened.
+  std::vector<std::string> steps;
   // The required steps of the timeline that did not happen: the id, and why.
   std::vector<std::pair<std::string, std::string>> missed_steps;
   // The triggers of planned faults that wait for a syscall ("rename db/*.tmp"),

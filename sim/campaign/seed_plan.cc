@@ -12,18 +12,19 @@ namespace wringer::sim {
 
 SeedPlan::SeedPlan(std::vector<PlannedScenario> scenarios, std::uint64_t first,
                    std::optional<std::uint64_t> last)
-    : scenarios_(std::move(scenarios)), first_(first), last_(last) {
+    : scenarios_(std::move(scenarios)), first_seed_(first), last_seed_(last) {
   if (last) WR_CHECK(first <= *last);
   for (std::size_t i = 0; i < scenarios_.size(); ++i) {
-    if (scenarios_[i].pinned) {
-      pinned_.push_back({i, *scenarios_[i].pinned});
+    if (scenarios_[i].pinned_seed) {
+      pinned_runs_.push_back({i, *scenarios_[i].pinned_seed});
     } else {
-      unpinned_.push_back(i);
+      unpinned_scenarios_.push_back(i);
     }
   }
   for (std::uint64_t seed = 1; seed <= swarm::kLastProbe; ++seed) {
-    for (const std::size_t i : unpinned_) {
-      if (seed <= EarlyProbesOf(scenarios_[i])) pinned_.push_back({i, seed});
+    for (const std::size_t i : unpinned_scenarios_) {
+      if (seed <= EarlyProbeCount(scenarios_[i]))
+        pinned_runs_.push_back({i, seed});
     }
   }
 }
@@ -33,9 +34,9 @@ std::uint64_t SeedPlan::LastProbeFor(const PlannedRun& run) const {
                                              : 0;
 }
 
-std::uint64_t SeedPlan::EarlyProbesOf(const PlannedScenario& scenario) const {
-  if (!scenario.has_probes || first_ == 0) return 0;
-  return std::min(first_ - 1, swarm::kLastProbe);
+std::uint64_t SeedPlan::EarlyProbeCount(const PlannedScenario& scenario) const {
+  if (!scenario.has_probes || first_seed_ == 0) return 0;
+  return std::min(first_seed_ - 1, swarm::kLastProbe);
 }
 
 const PlannedScenario* SeedPlan::Find(Slice path) const {
@@ -45,21 +46,24 @@ const PlannedScenario* SeedPlan::Find(Slice path) const {
 }
 
 std::optional<PlannedRun> SeedPlan::At(std::uint64_t n) const {
-  if (n < pinned_.size()) return pinned_[n];
-  if (unpinned_.empty()) return std::nullopt;
-  const std::uint64_t behind = n - pinned_.size();
-  const std::uint64_t step = behind / unpinned_.size();
-  if (last_ && step > *last_ - first_) return std::nullopt;
-  return PlannedRun{unpinned_[behind % unpinned_.size()], first_ + step};
+  if (n < pinned_runs_.size()) return pinned_runs_[n];
+  if (unpinned_scenarios_.empty()) return std::nullopt;
+  const std::uint64_t behind = n - pinned_runs_.size();
+  const std::uint64_t step = behind / unpinned_scenarios_.size();
+  if (last_seed_ && step > *last_seed_ - first_seed_) return std::nullopt;
+  return PlannedRun{unpinned_scenarios_[behind % unpinned_scenarios_.size()],
+                    first_seed_ + step};
 }
 
 std::optional<std::uint64_t> SeedPlan::size() const {
-  if (unpinned_.empty()) return pinned_.size();
+  if (unpinned_scenarios_.empty()) return pinned_runs_.size();
   // A range of all 2^64 seeds counts as endless, too.
-  if (!last_ || *last_ - first_ >= UINT64_MAX / unpinned_.size() - 1) {
+  if (!last_seed_ || *last_seed_ - first_seed_ >=
+                         UINT64_MAX / unpinned_scenarios_.size() - 1) {
     return std::nullopt;
   }
-  return pinned_.size() + (*last_ - first_ + 1) * unpinned_.size();
+  return pinned_runs_.size() +
+         (*last_seed_ - first_seed_ + 1) * unpinned_scenarios_.size();
 }
 
 std::string IdentityOf(const Scenario& scenario) {

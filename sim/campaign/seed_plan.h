@@ -2,7 +2,7 @@
 // resumed campaign continues with the same list.
 //
 // The order is:
-// 1. Each scenario that has a fixed seed (`pinned`), once.
+// 1. Each scenario that has a fixed seed (`pinned_seed`), once.
 // 2. The probes (sim/harness/nemesis/sites.h) below the first seed.
 // 3. All other scenarios with the first seed, then with the second seed, and so
 //    on. So even a short campaign runs each of them.
@@ -27,19 +27,19 @@ struct PlannedScenario {
   Scenario scenario;
   std::string identity;  // see IdentityOf
   // If set, the scenario runs once, with this seed.
-  std::optional<std::uint64_t> pinned;
+  std::optional<std::uint64_t> pinned_seed;
   // Set for the one run in which fuzzing takes a file as it is written: the
   // path of that file. `path` is then only a name.
-  std::string as_written{};
+  std::string unfuzzed_path{};
   // Set for a kept failure, which is never fuzzed: the scenarios of the sweep
   // that it belongs to.
-  std::vector<std::string> kept_for{};
+  std::vector<std::string> parent_scenarios{};
   std::vector<KnownFailure> known{};  // these do not fail its runs
   bool has_probes = false;            // it is fuzzed, and is a black box
 
-  bool is_kept() const { return !kept_for.empty(); }
+  bool is_kept() const { return !parent_scenarios.empty(); }
   const std::string& file() const {
-    return as_written.empty() ? path : as_written;
+    return unfuzzed_path.empty() ? path : unfuzzed_path;
   }
 };
 
@@ -65,16 +65,17 @@ class SeedPlan {
   // The run needs the probes of its scenario up to this seed; 0 if none.
   std::uint64_t LastProbeFor(const PlannedRun& run) const;
   // How many probes of the scenario come before the first seed.
-  std::uint64_t EarlyProbesOf(const PlannedScenario& scenario) const;
+  std::uint64_t EarlyProbeCount(const PlannedScenario& scenario) const;
   // The number of runs; unset if the plan is endless.
   std::optional<std::uint64_t> size() const;
 
  private:
   std::vector<PlannedScenario> scenarios_;
-  std::uint64_t first_;
-  std::optional<std::uint64_t> last_;
-  std::vector<PlannedRun> pinned_;     // and the early probes
-  std::vector<std::size_t> unpinned_;  // indexes of the other scenarios
+  std::uint64_t first_seed_;
+  std::optional<std::uint64_t> last_seed_;
+  std::vector<PlannedRun> pinned_runs_;  // and the early probes
+  // Indexes of the other scenarios.
+  std::vector<std::size_t> unpinned_scenarios_;
 };
 
 // A hash of the scenario as sixteen hex digits. Ignores comments, the order of

@@ -11,7 +11,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kUndecidedKept = 3;
+constexpr std::size_t kMaxUndecidedRuns = 3;
 
 constexpr std::size_t kExamplesKept = 3;
 
@@ -36,7 +36,7 @@ std::uint64_t JudgedShareInPpm(const RunCoverage& coverage) {
 void KeepUndecidedRun(UndecidedRun run, std::vector<UndecidedRun>* runs) {
   runs->insert(std::upper_bound(runs->begin(), runs->end(), run),
                std::move(run));
-  if (runs->size() > kUndecidedKept) runs->pop_back();
+  if (runs->size() > kMaxUndecidedRuns) runs->pop_back();
 }
 
 void AddSteps(const RunRecord& record, ScenarioTally* scenario) {
@@ -44,13 +44,15 @@ void AddSteps(const RunRecord& record, ScenarioTally* scenario) {
     std::string& reason = scenario->steps[id].why_missed;
     if (reason.empty() || why < reason) reason = why;
   }
-  for (const std::string& id : record.steps) ++scenario->steps[id].happened;
+  for (const std::string& id : record.steps)
+    ++scenario->steps[id].runs_happened;
 }
 
 void AddFunctions(const RunRecord& record, Tally* tally) {
   for (const ReachedFunctions& one : record.new_functions) {
     PackageTally& package = tally->programs[one.program][one.package];
-    package.functions = std::max(package.functions, one.functions);
+    package.function_count =
+        std::max(package.function_count, one.function_count);
     for (const std::uint32_t number : one.reached) {
       const auto [first, is_new] =
           package.first_seeds.try_emplace(number, record.seed);
@@ -67,13 +69,13 @@ bool FailureExample::IsBetterThan(const FailureExample& other) const {
          std::tie(severity, other.events, other.seed, other.scenario);
 }
 
-void Bucket::Add(const RunRecord& record) {
+void FailureBucket::Add(const RunRecord& record) {
   const FailureExample example{record.scenario, record.seed,   record.severity,
                                record.events,   record.digest, record.summary};
   signature = record.signature;
   ++count;
   for (const Signature& other : record.also) ++also[other];
-  InScenario& place = scenarios[record.scenario];
+  ScenarioFailures& place = scenarios[record.scenario];
   if (++place.count == 1 || example.IsBetterThan(place.example))
     place.example = example;
   examples.push_back(example);
@@ -82,9 +84,9 @@ void Bucket::Add(const RunRecord& record) {
 }
 
 void Tally::AddProperties(const RunRecord& record) {
-  const auto count = [run = RunName(record.seed, record.scenario)](
+  const auto count = [run = RunKey(record.seed, record.scenario)](
                          std::uint64_t* runs_with_result,
-                         std::optional<RunName>* first) {
+                         std::optional<RunKey>* first) {
     ++*runs_with_result;
     if (!*first || run < **first) *first = run;
   };
@@ -96,7 +98,7 @@ void Tally::AddProperties(const RunRecord& record) {
     PropertyTally& property = properties[name];
     if (!absl::c_linear_search(record.violated, name)) {
       if (tested > 0) count(&property.passed, &property.first_passed);
-    } else if (record.verdict == RunVerdict::kKnown) {
+    } else if (record.verdict == RunVerdict::kKnownFailure) {
       count(&property.known, &property.first_known);
     } else {
       count(&property.failed, &property.first_failed);
@@ -106,7 +108,7 @@ void Tally::AddProperties(const RunRecord& record) {
 
 void Tally::AddCoverage(const RunRecord& record) {
   for (const auto& [site, count] : record.sites) sites[site] += count;
-  reached_.AddRun(record.reached);
+  reached_sites_.AddRun(record.reached);
   AddFunctions(record, this);
   seeds_.push_back(record.seed);
   const auto reach = [&](const char* curve, const NamedCounts& items) {
@@ -126,7 +128,7 @@ void Tally::AddCoverage(const RunRecord& record) {
 
 std::map<std::string, std::uint64_t> Tally::SiteCoverage() const {
   std::map<std::string, std::uint64_t> all = sites;
-  for (const swarm::Site& site : reached_.Merged())
+  for (const swarm::Site& site : reached_sites_.Merged())
     all.try_emplace(swarm::NameOf(site), 0);
   return all;
 }
@@ -161,9 +163,9 @@ bool Tally::Add(const RunRecord& record) {
   ++scenario.runs;
   scenario.real_ns += record.real_ns;
   if (record.coverage.responses > 0) {
-    JudgedTally& model = judged[record.model];
+    CheckedResponseTally& model = judged[record.model];
     ++model.runs;
-    model.shares += JudgedShareInPpm(record.coverage);
+    model.share_ppm_sum += JudgedShareInPpm(record.coverage);
   }
   for (const auto& [kind, counts] : record.faults) faults[kind].Add(counts);
   for (const auto& [mark, count] : record.marks) {
@@ -202,7 +204,7 @@ bool Tally::Add(const RunRecord& record) {
       KeepUndecidedRun({record.scenario, record.seed, record.summary},
                        &undecided);
       return false;
-    case RunVerdict::kKnown:
+    case RunVerdict::kKnownFailure:
       ++known;
       ++scenario.known;
       for (const std::string& file : record.known)
@@ -213,7 +215,7 @@ bool Tally::Add(const RunRecord& record) {
   }
   ++failed;
   ++scenario.failed;
-  Bucket& bucket = buckets[FailureName(record.signature)];
+  FailureBucket& bucket = buckets[FailureName(record.signature)];
   bucket.Add(record);
   return bucket.count == 1;
 }
@@ -228,7 +230,7 @@ std::vector<std::string> Tally::NeverChecked() const {
   return result;
 }
 
-std::vector<std::string> Tally::Untested() const {
+std::vector<std::string> Tally::UntestedScenarios() const {
   std::vector<std::string> result;
   for (const auto& [path, scenario] : scenarios) {
     if (scenario.untested > 0 && scenario.untested == scenario.runs) {
@@ -248,7 +250,8 @@ std::vector<std::string> Tally::UnreachedMutants() const {
   return result;
 }
 
-std::vector<std::string> Tally::WithoutEffect(std::uint64_t fired) const {
+std::vector<std::string> Tally::FaultKindsWithoutEffect(
+    std::uint64_t fired) const {
   std::vector<std::string> result;
   for (const auto& [kind, counts] : faults) {
     if (counts.effective == 0 && counts.idle() >= fired) result.push_back(kind);

@@ -31,16 +31,17 @@ struct FailureExample {
 };
 
 // The failed runs that have one signature.
-struct Bucket {
-  struct InScenario {
+struct FailureBucket {
+  struct ScenarioFailures {
     std::uint64_t count = 0;
     FailureExample example;  // the best one
   };
 
   Signature signature;
   std::uint64_t count = 0;
-  std::vector<FailureExample> examples;         // a few, the best one first
-  std::map<std::string, InScenario> scenarios;  // by PlannedScenario::path
+  std::vector<FailureExample> examples;  // a few, the best one first
+  // By PlannedScenario::path.
+  std::map<std::string, ScenarioFailures> scenarios;
   // The further violations of these runs, and how many runs have each.
   std::map<Signature, std::uint64_t> also;
 
@@ -56,8 +57,8 @@ struct UndecidedRun {
 };
 
 struct StepTally {
-  std::uint64_t happened = 0;  // runs
-  std::string why_missed;      // in one of the others
+  std::uint64_t runs_happened = 0;  // runs
+  std::string why_missed;           // in one of the others
 };
 
 struct ScenarioTally {
@@ -87,7 +88,7 @@ struct CheckTally {
 };
 
 // A run, by its seed and the path of its scenario.
-using RunName = std::pair<std::uint64_t, std::string>;
+using RunKey = std::pair<std::uint64_t, std::string>;
 
 // The results of one rule or assertion. The other runs did not test it.
 struct PropertyTally {
@@ -96,10 +97,10 @@ struct PropertyTally {
   std::uint64_t allowed = 0;  // violated it, which was permitted
   std::uint64_t known = 0;    // violated it in a known failure
   // Examples: the runs with the lowest seeds.
-  std::optional<RunName> first_passed;
-  std::optional<RunName> first_failed;
-  std::optional<RunName> first_allowed;
-  std::optional<RunName> first_known;
+  std::optional<RunKey> first_passed;
+  std::optional<RunKey> first_failed;
+  std::optional<RunKey> first_allowed;
+  std::optional<RunKey> first_known;
 
   // True if it was violated, and no run required it to hold.
   bool only_allowed() const {
@@ -115,18 +116,20 @@ struct CoverageCurve {
 };
 
 // How many of the responses were checked in the runs of one model.
-struct JudgedTally {
+struct CheckedResponseTally {
   std::uint64_t runs = 0;  // runs that have responses
   // Sum over the runs of the share of judged responses, in parts per million.
-  std::uint64_t shares = 0;
+  std::uint64_t share_ppm_sum = 0;
   // The probability, in parts per million, that a run fails if one of its
   // responses is wrong and no fault explains that.
-  std::uint64_t share() const { return runs == 0 ? 0 : shares / runs; }
+  std::uint64_t mean_share_ppm() const {
+    return runs == 0 ? 0 : share_ppm_sum / runs;
+  }
 };
 
 // Which functions of one package of a program were reached.
 struct PackageTally {
-  std::uint64_t functions = 0;
+  std::uint64_t function_count = 0;
   // For each reached function, the lowest seed that reached it.
   std::map<std::uint32_t, std::uint64_t> first_seeds;
 };
@@ -148,9 +151,9 @@ class Tally {
   std::int64_t simulated_ns = 0;
   std::int64_t real_ns = 0;  // summed over workers
   std::int64_t cpu_ns = 0;
-  std::int64_t probe_cpu_ns = 0;          // a part of `cpu_ns`
-  std::map<std::string, Bucket> buckets;  // by FailureName
-  std::vector<UndecidedRun> undecided;    // the first few, by scenario and seed
+  std::int64_t probe_cpu_ns = 0;                 // a part of `cpu_ns`
+  std::map<std::string, FailureBucket> buckets;  // by FailureName
+  std::vector<UndecidedRun> undecided;  // the first few, by scenario and seed
   std::map<std::string, FaultCounts> faults;
   // Number of runs that reached the mark.
   std::map<std::string, std::uint64_t> marks;
@@ -163,8 +166,8 @@ class Tally {
   // Number of runs that executed the mutant.
   std::map<std::string, std::uint64_t> mutants;
   std::map<std::string, ScenarioTally> scenarios;
-  std::map<std::string, JudgedTally> judged;  // by replication model
-  std::map<std::string, CheckTally> checks;   // by the id of the rule
+  std::map<std::string, CheckedResponseTally> judged;  // by replication model
+  std::map<std::string, CheckTally> checks;            // by the id of the rule
   // Number of runs whose verdict used the waiver.
   std::map<std::string, std::uint64_t> waivers;
   // Number of runs that have the caveat (RunRecord::caveats).
@@ -185,18 +188,18 @@ class Tally {
   // Checks for which no run had anything to check.
   std::vector<std::string> NeverChecked() const;
   // Scenarios that had runs, but none of the runs tested anything.
-  std::vector<std::string> Untested() const;
+  std::vector<std::string> UntestedScenarios() const;
   // Lists, as "PATH: name", the mutants that no run of their scenario executed.
   std::vector<std::string> UnreachedMutants() const;
   // Kinds of fault that never had an effect, although they were idle (see
   // FaultCounts::idle) at least `fired` times.
-  std::vector<std::string> WithoutEffect(std::uint64_t fired) const;
+  std::vector<std::string> FaultKindsWithoutEffect(std::uint64_t fired) const;
 
  private:
   void AddProperties(const RunRecord& record);
   void AddCoverage(const RunRecord& record);
 
-  swarm::SiteTable reached_;
+  swarm::SiteTable reached_sites_;
   std::vector<std::uint64_t> seeds_;  // of all runs
   // For each curve and item, the lowest seed that reached it.
   std::map<std::string, std::map<std::string, std::uint64_t>> first_seeds_;

@@ -17,7 +17,7 @@ namespace {
 template <typename T>
 void AddQuantity(CLI::App* app, const char* name, settings::Dimension dimension,
                  std::optional<T>* out, const char* about) {
-  AddParsed(app, name, about, [dimension, out](const std::string& text) {
+  AddParsedOption(app, name, about, [dimension, out](const std::string& text) {
     std::int64_t value = 0;
     const settings::InputError said =
         settings::ParseQuantity(text, dimension, &value);
@@ -66,21 +66,23 @@ std::string ReadSweepSeeds(const std::string& text, sim::SweepOptions* sweep) {
 
 }  // namespace
 
-void AddOff(CLI::App* app, const char* flag, bool* on, const char* about) {
+void AddNegatedFlag(CLI::App* app, const char* flag, bool* on,
+                    const char* about) {
   app->add_flag_callback(flag, [on] { *on = false; }, about);
 }
 
-int CheckAndSweep(const CommonOptions& common, const sim::SweepOptions& sweep) {
+int ValidateAndRunSweep(const CommonOptions& common,
+                        const sim::SweepOptions& sweep) {
   // A resumed sweep reads its runs from the results directory.
-  const bool chooses_runs = sweep.last_seed || sweep.seeds_from_commit ||
-                            !sweep.settings.empty() || sweep.swarm.beyond ||
-                            !sweep.swarm.feature.empty();
+  const bool chooses_runs =
+      sweep.last_seed || sweep.seeds_from_commit || !sweep.settings.empty() ||
+      sweep.swarm.beyond_fault_tolerance || !sweep.swarm.feature.empty();
   if (!sweep.resume.empty() && chooses_runs) {
     return PrintError(
         "--resume uses the sweep's original options: omit --seeds, "
         "--set, --beyond and --feature, or start a new sweep");
   }
-  const bool named = !sweep.scenarios.empty() || sweep.swarm.on;
+  const bool named = !sweep.scenarios.empty() || sweep.swarm.enabled;
   if (named == sweep.resume.empty()) return SweepScenarios(common, sweep);
   return PrintError(
       named ? "--resume takes no scenarios" : "sweep requires a scenario",
@@ -92,7 +94,7 @@ void AddSweep(CommandLine* line) {
   const auto sweep = std::make_shared<sim::SweepOptions>();
   CLI::App* app =
       line->Add("sweep", "Run scenarios as they are written, with many seeds",
-                CheckAndSweep, sweep);
+                ValidateAndRunSweep, sweep);
   AddCampaignOptions(app, sweep.get());
   AddSwarm(app, &sweep->swarm);
   line->AddCommon(app);
@@ -100,28 +102,29 @@ void AddSweep(CommandLine* line) {
 
 void AddCampaignOptions(CLI::App* app, sim::SweepOptions* sweep) {
   app->add_option("scenarios", sweep->scenarios, "Files or directories");
-  AddParsed(
+  AddParsedOption(
       app, "--seeds",
       "A..B (inclusive), N for the first N, or commit for seeds that are "
       "derived from the current commit",
       [sweep](const std::string& text) { return ReadSweepSeeds(text, sweep); });
-  AddDuration(app, "--for", &sweep->real_ns, "Wall-clock time budget");
-  AddCount(app, "--runs", &sweep->runs,
-           "Number of runs; 0: only create the results directory, for --part");
-  AddCount(app, "-j,--jobs", &sweep->workers,
-           "Number of workers (default: one per core)");
+  AddDuration(app, "--for", &sweep->time_budget_ns, "Wall-clock time budget");
+  AddCountOption(
+      app, "--runs", &sweep->runs,
+      "Number of runs; 0: only create the results directory, for --part");
+  AddCountOption(app, "-j,--jobs", &sweep->workers,
+                 "Number of workers (default: one per core)");
   AddQuantity(app, "--worker-memory", settings::Dimension::kSize,
               &sweep->worker_bytes,
               "Memory limit per worker and its programs, such as 2GiB; "
               "exceeding it is a failure");
-  AddDuration(app, "--run-limit", &sweep->run_ns,
+  AddDuration(app, "--run-limit", &sweep->run_limit_ns,
               "Wall-clock time limit per run; exceeding it is a failure");
   AddSettings(app, &sweep->settings);
   AddMutants(app, &sweep->settings);
   app->add_option("--resume", sweep->resume,
                   "Continue the interrupted sweep in this results directory");
   app->add_flag("--force", sweep->force, "Resume even if the build differs");
-  AddParts(app, &sweep->parts);
+  AddPartOptions(app, &sweep->parts);
   AddReruns(app, &sweep->reruns);
   app->add_option("--junit", sweep->junit, "Write JUnit XML to this file");
   app->add_option("--html", sweep->html, "Write an HTML report to this file");
@@ -137,8 +140,9 @@ std::string CheckCount(const std::string& text) {
   return "\"" + text + "\" is not a valid number";
 }
 
-CLI::Option* AddRepeated(CLI::App* app, const char* name,
-                         std::vector<std::string>* values, const char* about) {
+CLI::Option* AddRepeatedOption(CLI::App* app, const char* name,
+                               std::vector<std::string>* values,
+                               const char* about) {
   // By default, CLI11 would take all following words, such as the scenario.
   return app->add_option(name, *values, about)
       ->take_all()
@@ -147,14 +151,15 @@ CLI::Option* AddRepeated(CLI::App* app, const char* name,
 }
 
 void AddReruns(CLI::App* app, std::optional<std::uint64_t>* reruns) {
-  AddCount(app, "--reruns", reruns,
-           "Reruns to shrink and explain each failure; 0: none (default: a few "
-           "seconds' worth)");
+  AddCountOption(
+      app, "--reruns", reruns,
+      "Reruns to shrink and explain each failure; 0: none (default: a few "
+      "seconds' worth)");
 }
 
 void AddSettings(CLI::App* app, std::vector<std::string>* settings) {
-  AddRepeated(app, "--set", settings,
-              "KEY=VALUE, such as replication.model=raft");
+  AddRepeatedOption(app, "--set", settings,
+                    "KEY=VALUE, such as replication.model=raft");
 }
 
 void AddMutants(CLI::App* app, std::vector<std::string>* settings) {
@@ -171,14 +176,15 @@ void AddMutants(CLI::App* app, std::vector<std::string>* settings) {
       ->allow_extra_args(false);
 }
 
-void AddParts(CLI::App* app, sim::PartFlags* flags) {
+void AddPartOptions(CLI::App* app, sim::PartFlags* flags) {
   app->add_option(
          "--runner", flags->runner,
          "How to start the parts: local (one after another), slurm, or "
          "parallel (GNU parallel)")
       ->check(CLI::IsMember({"local", "slurm", "parallel"}));
-  AddCount(app, "--parts", &flags->parts,
-           "Divide the runs into N parts, which may run on other machines");
+  AddCountOption(
+      app, "--parts", &flags->parts,
+      "Divide the runs into N parts, which may run on other machines");
   app->add_option("--sshlogin", flags->hosts,
                   "A file of hosts for --runner parallel, one per line")
       ->check(CLI::ExistingFile);
@@ -191,14 +197,14 @@ void AddParts(CLI::App* app, sim::PartFlags* flags) {
 std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,
                                               sim::SwarmFlags* flags) {
   std::vector<CLI::Option*> options = {app->add_flag(
-      "--beyond", flags->beyond,
+      "--beyond", flags->beyond_fault_tolerance,
       "Also generate faults that the design is not required to tolerate")};
   options.push_back(AddFeature(app, &flags->feature));
   return options;
 }
 
 void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
-  CLI::Option* swarm = app->add_flag("--swarm", flags->on)->group("");
+  CLI::Option* swarm = app->add_flag("--swarm", flags->enabled)->group("");
   for (CLI::Option* option : AddGeneratorOptions(app, flags)) {
     option->needs(swarm)->group("");
   }
@@ -213,7 +219,7 @@ CLI::Option* AddFeature(CLI::App* app, std::string* feature) {
 
 void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
              const char* about) {
-  AddParsed(app, "--seed", about, [seed](const std::string& text) {
+  AddParsedOption(app, "--seed", about, [seed](const std::string& text) {
     *seed = sim::ParseSeed(text);
     sim::UseSeedNotationOf(text);
     return CheckSeed(text);
@@ -222,7 +228,7 @@ void AddSeed(CLI::App* app, std::optional<std::uint64_t>* seed,
 
 void AddSeeds(CLI::App* app, const char* about,
               std::function<void(std::uint64_t, std::uint64_t)> store) {
-  AddParsed(app, "--seeds", about, [store](const std::string& text) {
+  AddParsedOption(app, "--seeds", about, [store](const std::string& text) {
     constexpr std::uint64_t kMaxSeeds = 1'000'000;
     std::uint64_t first = 0;
     std::uint64_t last = 0;
@@ -236,8 +242,8 @@ void AddSeeds(CLI::App* app, const char* about,
   });
 }
 
-void AddParsed(CLI::App* app, const char* name, const char* about,
-               std::function<std::string(const std::string&)> read) {
+void AddParsedOption(CLI::App* app, const char* name, const char* about,
+                     std::function<std::string(const std::string&)> read) {
   // Rejects an empty value: most often a script forgot to set a variable.
   app->add_option(name, CLI::callback_t(), about)
       ->type_name("TEXT")
@@ -266,12 +272,12 @@ void AddSeconds(CLI::App* app, const char* name, int* seconds, int min,
     *seconds = static_cast<int>((ns + kSecond - 1) / kSecond);
     return "";
   };
-  AddParsed(app, name, about, read);
+  AddParsedOption(app, name, about, read);
 }
 
-CommandLine::CommandLine(CLI::App* top) : top_(top) {
+CommandLine::CommandLine(CLI::App* top) : root_app_(top) {
   const std::string out = EnvironmentValue("WRINGER_OUT");
-  if (!out.empty()) common_.out = out;
+  if (!out.empty()) common_.output_directory = out;
 }
 
 void CommandLine::AddCommon(CLI::App* app) {
@@ -282,8 +288,8 @@ void CommandLine::AddCommon(CLI::App* app) {
   };
   const auto set_out = [this](const std::string& out) {
     if (out.empty()) return;
-    common_.out = out;
-    common_.has_out = true;
+    common_.output_directory = out;
+    common_.has_output_directory = true;
   };
   app->add_option_function<std::string>("--color", set_color,
                                         "auto, always or never")
@@ -304,7 +310,7 @@ void CommandLine::AddCommon(CLI::App* app) {
 }
 
 int CommandLine::Run() const {
-  const CLI::App* app = top_->get_subcommands().front();
+  const CLI::App* app = root_app_->get_subcommands().front();
   // --seed takes precedence over the environment.
   const CLI::Option* asked = app->get_option_no_throw("--seed");
   const std::string seed = EnvironmentValue("WRINGER_SEED");

@@ -18,17 +18,20 @@ namespace wringer::cli {
 // Returns an error message if `text` is not a count, and "" otherwise.
 std::string CheckCount(const std::string& text);
 template <typename T>
-void AddCount(CLI::App* app, const char* name, T* count, const char* about) {
+void AddCountOption(CLI::App* app, const char* name, T* count,
+                    const char* about) {
   app->add_option(name, *count, about)->check(CheckCount);
 }
 
 // Adds an option that takes one value each time it is given.
-CLI::Option* AddRepeated(CLI::App* app, const char* name,
-                         std::vector<std::string>* values, const char* about);
+CLI::Option* AddRepeatedOption(CLI::App* app, const char* name,
+                               std::vector<std::string>* values,
+                               const char* about);
 
 // Adds a flag that sets `*on` to false. CLI11's own notation for this,
 // "!--flag", would show "--flag{false}" to users.
-void AddOff(CLI::App* app, const char* flag, bool* on, const char* about);
+void AddNegatedFlag(CLI::App* app, const char* flag, bool* on,
+                    const char* about);
 
 // --reruns N.
 void AddReruns(CLI::App* app, std::optional<std::uint64_t>* reruns);
@@ -40,13 +43,14 @@ void AddSettings(CLI::App* app, std::vector<std::string>* settings);
 void AddMutants(CLI::App* app, std::vector<std::string>* settings);
 
 // --runner, --parts, --sshlogin, --part.
-void AddParts(CLI::App* app, sim::PartFlags* flags);
+void AddPartOptions(CLI::App* app, sim::PartFlags* flags);
 
 // The scenarios and the options that `sweep` and `fuzz` share.
 void AddCampaignOptions(CLI::App* app, sim::SweepOptions* sweep);
 
 // Runs the sweep, unless its flags contradict each other.
-int CheckAndSweep(const CommonOptions& common, const sim::SweepOptions& sweep);
+int ValidateAndRunSweep(const CommonOptions& common,
+                        const sim::SweepOptions& sweep);
 
 // --beyond, --feature.
 std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,
@@ -68,8 +72,8 @@ void AddSeeds(CLI::App* app, const char* about,
 
 // Adds an option whose value `read` converts and stores. `read` returns an
 // error message, or "".
-void AddParsed(CLI::App* app, const char* name, const char* about,
-               std::function<std::string(const std::string&)> read);
+void AddParsedOption(CLI::App* app, const char* name, const char* about,
+                     std::function<std::string(const std::string&)> read);
 // Adds an option whose value is a duration, such as 5min.
 void AddDuration(CLI::App* app, const char* name,
                  std::optional<std::int64_t>* ns, const char* about);
@@ -91,7 +95,7 @@ class CommandLine {
   CLI::App* Add(const char* name, const char* about, Function run,
                 std::shared_ptr<Options> options) {
     actions_[name] = [this, run, options] { return run(common_, *options); };
-    return top_->add_subcommand(name, about);
+    return root_app_->add_subcommand(name, about);
   }
   // Adds the flags of CommonOptions.
   void AddCommon(CLI::App* app);
@@ -100,7 +104,7 @@ class CommandLine {
   int Run() const;
 
  private:
-  CLI::App* const top_;
+  CLI::App* const root_app_;
   CommonOptions common_;
   std::map<std::string, std::function<int()>> actions_;  // by name
 };
@@ -111,7 +115,7 @@ void AddSweep(CommandLine* line);
 struct CliExtensions {
   std::function<void(CommandLine*)> add_commands;
   // Called when all commands exist: gives them their help texts.
-  std::function<void(CLI::App* top)> describe;
+  std::function<void(CLI::App* top)> add_help_texts;
   // A crashcheck finding is a directory of files, not a run.
   std::function<bool(const std::string& path)> is_crashcheck_finding;
   std::function<int(const CommonOptions&, const RunOptionsCli&)>

@@ -22,8 +22,8 @@ struct CommonOptions {
   bool json = false;  // print one JSON document on stdout and nothing else
   bool quiet = false;
   int verbose = 0;
-  bool has_out = false;         // --out was given
-  std::string out = "results";  // findings are saved here
+  bool has_output_directory = false;         // --out was given
+  std::string output_directory = "results";  // findings are saved here
 };
 
 // Output files for a run. A file is not written if its name is empty.
@@ -37,21 +37,21 @@ struct RunOptionsCli {
   sim::SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;     // --set KEY=VALUE
-  std::vector<std::string> log;          // --log n2,replication
+  std::vector<std::string> log_filter;   // --log n2,replication
   std::optional<std::int64_t> until;     // --until: simulated time, ns
   std::optional<std::int64_t> log_from;  // --trace-window
   std::optional<std::int64_t> log_to;
   std::string history;  // --history FILE: write the history here
   RunFiles files;
-  std::string syscalls;  // --syscalls FILE
-  std::string pcap;      // --pcap FILE
-  std::string node;      // --node: the one to debug
-  bool ledger = false;   // list every fault, also without -v
+  std::string syscalls;          // --syscalls FILE
+  std::string pcap;              // --pcap FILE
+  std::string node;              // --node: the one to debug
+  bool list_all_faults = false;  // list every fault, also without -v
   // --no-expect: judge by what the design guarantees, not by [expect].
-  bool expect = true;
-  bool keep = true;                     // save findings below `out`
+  bool use_expectations = true;
+  bool save_findings = true;  // save findings below `output_directory`
   std::optional<std::uint64_t> reruns;  // for shrinking and experiments
-  bool twice = false;                   // only compare two runs
+  bool compare_two_runs = false;        // only compare two runs
 
   // Only `replay` uses these:
   bool force = false;  // go on although the run differs from the capsule
@@ -64,7 +64,7 @@ struct KeepOptions {
   std::string scenario;  // a reference to a failure
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
-  bool known = false;
+  bool mark_as_known = false;
   std::string output;  // -o; empty: in the directory `kept`
 };
 
@@ -73,10 +73,10 @@ struct ShrinkOptionsCli {
   sim::SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
-  std::optional<std::int64_t> real_ns;  // --for
-  int workers = 0;                      // 0: one for each core
-  std::string output;                   // -o; empty: a name is chosen
-  bool probe = true;                    // test which times and values matter
+  std::optional<std::int64_t> time_budget_ns;  // --for
+  int workers = 0;                             // 0: one for each core
+  std::string output;                          // -o; empty: a name is chosen
+  bool probe_sensitivity = true;  // test which times and values matter
 };
 
 struct CheckOptionsCli {
@@ -104,12 +104,12 @@ struct ScenarioOptions {
 };
 
 struct InitOptions {
-  std::string what = "kv";  // kv | programs | gallery
-  std::string output;       // -o; empty: first.toml, or the current directory
+  std::string template_name = "kv";  // kv | programs | gallery
+  std::string output;  // -o; empty: first.toml, or the current directory
 };
 
 struct MutantsOptions {
-  std::string word;  // empty: all mutants
+  std::string filter;  // empty: all mutants
 };
 
 struct PlaygroundOptions {
@@ -145,8 +145,9 @@ struct CrashcheckOptions {
   std::size_t states = 64;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> mutants;
-  std::string only;                // --case: run only this one: "17.5/3.1"
-  std::vector<std::string> given;  // options on the command line: "--ops"
+  std::string only_case;  // --case: run only this one: "17.5/3.1"
+  // Options on the command line: "--ops".
+  std::vector<std::string> given_options;
 };
 
 int RunScenario(const CommonOptions& common, const RunOptionsCli& options);

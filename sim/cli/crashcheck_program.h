@@ -14,18 +14,21 @@ struct ProgramOptionsCli {
   std::string setup;
   std::string run;
   std::string verify;
-  std::string ack;                // --ack: regex for lines that confirm a write
-  std::vector<std::string> also;  // --also: "recovery", "again" or "full"
+  std::string ack_pattern;  // --ack: regex for lines that confirm a write
+  // --also: "recovery", "again" or "full".
+  std::vector<std::string> further_tests;
   std::string html;               // --html: file for the HTML report
   std::string junit;              // --junit: for CI servers
-  std::string real;               // --real: real file systems to test on
+  std::string real_file_systems;  // --real: real file systems to test on
   int seconds = 60;               // --for: time for the whole command
   int run_seconds = 0;            // --run-limit
   int verify_seconds = 30;        // --verify-limit
   bool host_network = false;
   bool score = false;
 
-  bool any() const { return !setup.empty() || !run.empty() || !verify.empty(); }
+  bool has_any_command() const {
+    return !setup.empty() || !run.empty() || !verify.empty();
+  }
 };
 
 // `crashcheck` holds the options shared with the command's other modes.

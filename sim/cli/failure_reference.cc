@@ -52,8 +52,9 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
     return std::nullopt;
   }
   // Two commands may have started in the same second.
-  std::vector<std::string> all = sim::ListResults(common.out);
-  all.insert(all.begin(), sim::ResolvedResults(common.out + "/latest"));
+  std::vector<std::string> all = sim::ListResults(common.output_directory);
+  all.insert(all.begin(),
+             sim::ResolveResultsPath(common.output_directory + "/latest"));
   for (const std::string& results : all) {
     for (const fs::path& folder : FindingsIn(results)) {
       const std::string own = folder.filename().string();
@@ -64,12 +65,13 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
   }
   // Only the name of a failure has neither a directory nor an extension.
   if (name.find_first_of("./") != std::string::npos) return name;
-  const std::set<fs::path> latest = FindingsIn(fs::path(common.out) / "latest");
+  const std::set<fs::path> latest =
+      FindingsIn(fs::path(common.output_directory) / "latest");
   PrintError(
       absl::StrCat("\"", name, "\" is neither a file nor a saved failure"),
       latest.empty()
           ? absl::StrCat("to list the saved failures: ls ",
-                         ShellQuoted(common.out), "/*/findings")
+                         ShellQuoted(common.output_directory), "/*/findings")
           : "failures in the latest results: " + FindingNames(latest));
   return std::nullopt;
 }
@@ -77,12 +79,13 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
 std::string FailureReference(const CommonOptions& common,
                              const std::string& name,
                              const std::string& directory) {
-  return common.has_out ? ShellQuoted(directory) : name;
+  return common.has_output_directory ? ShellQuoted(directory) : name;
 }
 
-std::string ReplayLine(const CommonOptions& common, const std::string& name,
-                       const std::string& directory) {
-  return sim::ReplayCommand(common.has_out ? directory : name);
+std::string ReplayCommandLine(const CommonOptions& common,
+                              const std::string& name,
+                              const std::string& directory) {
+  return sim::ReplayCommand(common.has_output_directory ? directory : name);
 }
 
 }  // namespace wringer::cli

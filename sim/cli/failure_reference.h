@@ -26,8 +26,9 @@ std::string FailureReference(const CommonOptions& common,
                              const std::string& name,
                              const std::string& directory);
 // The command that replays it.
-std::string ReplayLine(const CommonOptions& common, const std::string& name,
-                       const std::string& directory);
+std::string ReplayCommandLine(const CommonOptions& common,
+                              const std::string& name,
+                              const std::string& directory);
 
 }  // namespace wringer::cli
 

@@ -44,7 +44,7 @@ std::string VerbsOf(const CLI::App& command) {
 // ---- the lists of commands and options ----
 
 // A heading, and the commands below it.
-constexpr std::pair<Slice, Slice> kGroups[] = {
+constexpr std::pair<Slice, Slice> kCommandGroups[] = {
     {"Everyday commands", "init run fuzz replay compare"},
     {"Work with failures", "shrink keep sweep bundle"},
     {"Test other programs and databases", "maelstrom crashcheck check"},
@@ -100,7 +100,7 @@ class GroupingFormatter final : public CLI::Formatter {
     std::string out;
     std::size_t listed = 0;
     const std::vector<const CLI::App*> commands = app->get_subcommands({});
-    for (const auto& [heading, names] : kGroups) {
+    for (const auto& [heading, names] : kCommandGroups) {
       std::string lines;
       for (const Slice name : absl::StrSplit(names, ' ')) {
         for (const CLI::App* command : commands) {
@@ -247,17 +247,18 @@ struct HelpOptions {
 // Prints what `options` ask for; returns the exit code.
 int PrintHelp(const CLI::App& top, const HelpOptions& options) {
   if (options.format == "man") {
-    Out(ManPage(top));
+    PrintStdout(ManPage(top));
   } else if (options.format == "fish") {
-    Out(FishCompletion(top));
+    PrintStdout(FishCompletion(top));
   } else if (options.format != "text") {
     const bool zsh = options.format == "zsh";
-    Out(absl::StrCat(zsh ? "autoload -U +X bashcompinit && bashcompinit\n" : "",
+    PrintStdout(
+        absl::StrCat(zsh ? "autoload -U +X bashcompinit && bashcompinit\n" : "",
                      BashCompletion(top)));
   } else if (options.command.empty()) {
     // top.help() would describe the command that was called: `help`.
-    Out(top.get_formatter()->make_help(&top, top.get_name(),
-                                       CLI::AppFormatMode::Normal));
+    PrintStdout(top.get_formatter()->make_help(&top, top.get_name(),
+                                               CLI::AppFormatMode::Normal));
   } else {
     const std::vector<const CLI::App*> commands = top.get_subcommands({});
     const auto command =
@@ -270,7 +271,7 @@ int PrintHelp(const CLI::App& top, const HelpOptions& options) {
           absl::StrCat("unknown command \"", options.command, "\""),
           absl::StrCat("known: ", CommaList({names.begin(), names.end()})));
     }
-    Out((*command)->help(top.get_name()));
+    PrintStdout((*command)->help(top.get_name()));
   }
   return sim::kHeld;
 }

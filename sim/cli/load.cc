@@ -21,7 +21,7 @@ namespace wringer::cli {
 std::optional<sim::Scenario> LoadOrPrintError(
     const CommonOptions& common, const std::string& path,
     const std::vector<std::string>& settings) {
-  sim::ParseResult result = sim::Load(path, settings);
+  sim::ParseResult result = sim::LoadScenarioFile(path, settings);
   PrintDiagnostics(common, result.diagnostics);
   return std::move(result.scenario);
 }
@@ -76,10 +76,11 @@ bool CanWriteTo(const std::string& path, const std::string& flag) {
 
 void WarnOfDroppedExpectations(std::vector<Slice> stated,
                                const sim::ExpectSpec& kept, Slice why) {
-  for (const Slice key : sim::StatedKeys(kept)) std::erase(stated, key);
+  for (const Slice key : sim::NonDefaultExpectKeys(kept))
+    std::erase(stated, key);
   if (stated.empty()) return;
-  Err(absl::StrCat("note: ", why, " expect.",
-                   absl::StrJoin(stated, ", expect."), "\n"));
+  PrintStderr(absl::StrCat("note: ", why, " expect.",
+                           absl::StrJoin(stated, ", expect."), "\n"));
 }
 
 bool AreSafeToSave(const std::vector<std::string>& settings) {

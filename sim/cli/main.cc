@@ -26,7 +26,7 @@ namespace wringer::cli {
 namespace {
 
 // Accepts "7.0s..7.5s". Returns an error message, or "".
-std::string ReadWindow(const std::string& text, RunOptionsCli* options) {
+std::string ParseTraceWindow(const std::string& text, RunOptionsCli* options) {
   const auto read = [](const std::string& time,
                        std::optional<std::int64_t>* ns) {
     return settings::ParseQuantity(time, settings::Dimension::kDuration,
@@ -70,13 +70,16 @@ auto AcceptFailureReference(const CliExtensions& extras, Function run) {
 
 // The options of `run` and `replay` about the trace and the output.
 void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
-  AddRepeated(app, "--log", &options->log,
-              "Print the trace of nodes and components, such as n2,replication")
+  AddRepeatedOption(
+      app, "--log", &options->log_filter,
+      "Print the trace of nodes and components, such as n2,replication")
       ->delimiter(',');
   AddDuration(app, "--until", &options->until, "Stop at this simulated time");
-  AddParsed(
-      app, "--trace-window", "Simulated time range to trace: FROM..TO",
-      [options](const std::string& text) { return ReadWindow(text, options); });
+  AddParsedOption(app, "--trace-window",
+                  "Simulated time range to trace: FROM..TO",
+                  [options](const std::string& text) {
+                    return ParseTraceWindow(text, options);
+                  });
   app->add_option(
       "--history", options->history,
       "Write the history to this file; FILE.edn is in Jepsen's format");
@@ -94,17 +97,18 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
                   "Programs: trace or debug only this server");
   if (app->get_option_no_throw("--reruns") == nullptr)
     AddReruns(app, &options->reruns);
-  app->add_flag("--twice", options->twice,
+  app->add_flag("--twice", options->compare_two_runs,
                 "Test determinism: run twice and compare every event");
-  AddOff(app, "--no-expect", &options->expect,
-         "Ignore [expect] and check only the design's guarantees");
-  AddOff(app, "--no-keep", &options->keep, "Do not save a failure");
+  AddNegatedFlag(app, "--no-expect", &options->use_expectations,
+                 "Ignore [expect] and check only the design's guarantees");
+  AddNegatedFlag(app, "--no-keep", &options->save_findings,
+                 "Do not save a failure");
 }
 
 // The options of a command whose scenario is a file, or is drawn by --swarm.
 template <typename Options>
-void AddChosenRun(CLI::App* app, Options* options,
-                  const char* about = "A TOML scenario") {
+void AddRunSelectionOptions(CLI::App* app, Options* options,
+                            const char* about = "A TOML scenario") {
   app->add_option("scenario", options->scenario, about);
   AddSwarm(app, &options->swarm);
   AddSeed(app, &options->seed);
@@ -116,7 +120,7 @@ void AddRun(CommandLine* line) {
   const auto options = std::make_shared<RunOptionsCli>();
   CLI::App* app = line->Add("run", "Run a scenario once and print its verdict",
                             RunScenario, options);
-  AddChosenRun(app, options.get());
+  AddRunSelectionOptions(app, options.get());
   line->AddCommon(app);
   AddRunOutput(app, options.get());
 }
@@ -130,14 +134,14 @@ struct FuzzOptions {
 int Fuzz(const CommonOptions& common, FuzzOptions options) {
   constexpr std::int64_t kDefaultBudget = 60 * kSecond;
   sim::SweepOptions& campaign = options.campaign;
-  campaign.swarm.on = campaign.resume.empty();
+  campaign.swarm.enabled = campaign.resume.empty();
   RunOptionsCli& run = options.run;
   if (!run.seed) {
-    if (campaign.swarm.on && !campaign.last_seed && !campaign.runs &&
-        !campaign.real_ns) {
-      campaign.real_ns = kDefaultBudget;
+    if (campaign.swarm.enabled && !campaign.last_seed && !campaign.runs &&
+        !campaign.time_budget_ns) {
+      campaign.time_budget_ns = kDefaultBudget;
     }
-    return CheckAndSweep(common, campaign);
+    return ValidateAndRunSweep(common, campaign);
   }
   if (campaign.scenarios.size() > 1) {
     return PrintError("--seed repeats one run", "give one scenario, or none");
@@ -216,7 +220,7 @@ void AddKeep(CommandLine* line, const CliExtensions& extras) {
       "keep", "Write a failure as a scenario to commit; sweeps run it first",
       AcceptFailureReference<KeepOptions>(extras, KeepFailure), options);
   app->add_option("failure", options->scenario, kFailureHelp)->required();
-  app->add_flag("--known", options->known,
+  app->add_flag("--known", options->mark_as_known,
                 "Runs that show this failure do not fail a sweep");
   app->add_option("-o", options->output,
                   "Output file (default: kept/NAME.toml next to the scenario)");
@@ -231,15 +235,15 @@ void AddShrink(CommandLine* line, const CliExtensions& extras) {
       "shrink", "Shrink a failure to the smallest scenario that still shows it",
       AcceptFailureReference<ShrinkOptionsCli>(extras, ShrinkScenario),
       options);
-  AddChosenRun(app, options.get(), kFailureHelp);
+  AddRunSelectionOptions(app, options.get(), kFailureHelp);
   AddDuration(
-      app, "--for", &options->real_ns,
+      app, "--for", &options->time_budget_ns,
       "Wall-clock time budget (default: 5min); probing takes up to 30s more");
-  AddCount(app, "-j,--jobs", &options->workers,
-           "Number of workers (default: one per core)");
+  AddCountOption(app, "-j,--jobs", &options->workers,
+                 "Number of workers (default: one per core)");
   app->add_option("-o", options->output, "Output file");
-  AddOff(app, "--no-probe", &options->probe,
-         "Do not test which times and values matter");
+  AddNegatedFlag(app, "--no-probe", &options->probe_sensitivity,
+                 "Do not test which times and values matter");
   line->AddCommon(app);
 }
 
@@ -251,8 +255,8 @@ void AddScenario(CommandLine* line) {
       ->required()
       ->option_text("check|dump|list|fmt|schema|reference");
   app->add_option("paths", options->paths, "Scenario files");
-  AddRepeated(app, "--tag", &options->tags,
-              "list: only scenarios with this tag");
+  AddRepeatedOption(app, "--tag", &options->tags,
+                    "list: only scenarios with this tag");
   app->add_option("--html", options->html,
                   "list: write an HTML index by topic");
   AddSwarm(app, &options->swarm);
@@ -281,7 +285,7 @@ std::vector<std::string> NormalizedArguments(const CLI::App& top, int argc,
 
 // With --json, a program that reads stdout must find the errors there.
 int Finish(int code, bool json) {
-  if (json) Out(ErrorsJson(code));
+  if (json) PrintStdout(ErrorsJson(code));
   return FinalExitCode(code);
 }
 
@@ -305,7 +309,7 @@ int Main(int argc, char** argv, const CliExtensions& extras) {
   if (extras.add_commands) extras.add_commands(&line);
   AddScenario(&line);
   AddHelp(&top, &line);
-  extras.describe(&top);
+  extras.add_help_texts(&top);
   const std::vector<std::string> words = NormalizedArguments(top, argc, argv);
   const bool json = absl::c_linear_search(words, "--json");
   try {
@@ -313,7 +317,7 @@ int Main(int argc, char** argv, const CliExtensions& extras) {
   } catch (const CLI::Success& done) {  // --help, --version
     std::ostringstream text;
     const int code = top.exit(done, text, text) == 0 ? sim::kHeld : sim::kUsage;
-    Out(text.str());
+    PrintStdout(text.str());
     return FinalExitCode(code);
   } catch (const CLI::ParseError& error) {
     return Finish(PrintUsageError(top, words, error), json);
@@ -323,7 +327,7 @@ int Main(int argc, char** argv, const CliExtensions& extras) {
 
 int MainOfOneSystem(int argc, char** argv) {
   CliExtensions extras;
-  extras.describe = [](CLI::App* top) {
+  extras.add_help_texts = [](CLI::App* top) {
     top->description(
         "Test this system with deterministic simulation and fault injection.");
     top->footer(absl::StrCat(

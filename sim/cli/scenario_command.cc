@@ -34,7 +34,8 @@ int CheckFilesJson(const ScenarioOptions& options) {
   json.Object().Field("format", "wringer-scenario-check-1");
   json.Key("files").Array();
   for (const std::string& path : options.paths) {
-    const sim::ParseResult result = sim::Load(path, options.settings);
+    const sim::ParseResult result =
+        sim::LoadScenarioFile(path, options.settings);
     json.Object().Field("path", path).Field("ok", result.ok());
     json.Key("diagnostics");
     WriteDiagnostics(result.diagnostics, &json);
@@ -42,7 +43,7 @@ int CheckFilesJson(const ScenarioOptions& options) {
     bad |= !result.ok();
   }
   json.End().Field("passed", !bad).End();
-  Out(out + "\n");
+  PrintStdout(out + "\n");
   return bad ? sim::kUsage : sim::kHeld;
 }
 
@@ -50,9 +51,10 @@ int CheckFiles(const CommonOptions& common, const ScenarioOptions& options) {
   if (common.json) return CheckFilesJson(options);
   bool bad = false;
   for (const std::string& path : options.paths) {
-    const sim::ParseResult result = sim::Load(path, options.settings);
+    const sim::ParseResult result =
+        sim::LoadScenarioFile(path, options.settings);
     PrintDiagnostics(common, result.diagnostics);
-    if (result.ok() && !common.quiet) Out(absl::StrCat(path, ": ok\n"));
+    if (result.ok() && !common.quiet) PrintStdout(absl::StrCat(path, ": ok\n"));
     bad |= !result.ok();
   }
   return bad ? sim::kUsage : sim::kHeld;
@@ -60,14 +62,14 @@ int CheckFiles(const CommonOptions& common, const ScenarioOptions& options) {
 
 // An argument names the system whose own keys are wanted.
 int Reference(const ScenarioOptions& options) {
-  if (options.paths.empty()) Out(sim::ScenarioReference());
+  if (options.paths.empty()) PrintStdout(sim::ScenarioReference());
   for (const std::string& name : options.paths) {
     const sim::SystemSchema* const system = sim::FindSchema(name);
     if (system == nullptr) {
       return PrintError(absl::StrCat("unknown system \"", name, "\""),
                         "known: " + CommaList(sim::SystemNames()));
     }
-    Out(sim::ReferenceOf(*system));
+    PrintStdout(sim::ReferenceOf(*system));
   }
   return sim::kHeld;
 }
@@ -77,11 +79,12 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
     auto scenario = LoadOrPrintError(common, path, options.settings);
     if (!scenario) return sim::kUsage;
     if (!options.seed) {
-      Out(sim::DumpScenario(*scenario));
+      PrintStdout(sim::DumpScenario(*scenario));
       continue;
     }
     // A seed determines all random faults, so write them out one by one.
-    Out(sim::DumpScenario(sim::WithPlannedFaults(*scenario, *options.seed)));
+    PrintStdout(
+        sim::DumpScenario(sim::WithPlannedFaults(*scenario, *options.seed)));
   }
   return sim::kHeld;
 }
@@ -103,7 +106,7 @@ int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
       sim::ScenarioOfSeed(options.swarm, *base, *options.seed);
   PrintDiagnostics(common, run.diagnostics);
   if (!run.ok()) return sim::kUsage;
-  Out(sim::DumpScenario(sim::WithRandomFaultsListed(*run.scenario)));
+  PrintStdout(sim::DumpScenario(sim::WithRandomFaultsListed(*run.scenario)));
   return sim::kHeld;
 }
 
@@ -156,7 +159,7 @@ int ListJson(const std::vector<sim::ScenarioEntry>& entries) {
     json.End();
   }
   json.End().End();
-  Out(out + "\n");
+  PrintStdout(out + "\n");
   return bad ? sim::kUsage : sim::kHeld;
 }
 
@@ -173,9 +176,9 @@ std::vector<reports::GalleryItem> GalleryOf(
          .name = entry.name,
          .about = entry.about,
          .tags = entry.tags,
-         .shows = entry.violation.value_or(""),
+         .shown_violation = entry.violation.value_or(""),
          .command = absl::StrCat(sim::ProgramName(), " run ", entry.path),
-         .page = has_page ? own : ""});
+         .page_url = has_page ? own : ""});
   }
   return items;
 }
@@ -209,7 +212,8 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
   const reports::Style style = StyleFor(common, 1);
   bool bad = false;
   const bool gallery = IsGallery(*entries);
-  if (gallery) Out(reports::GalleryText(GalleryOf(*entries, ""), style));
+  if (gallery)
+    PrintStdout(reports::GalleryText(GalleryOf(*entries, ""), style));
   for (const sim::ScenarioEntry& entry : *entries) {
     if (gallery) break;
     bad |= !entry.ok;
@@ -220,11 +224,11 @@ int List(const CommonOptions& common, const ScenarioOptions& options) {
     if (entry.violation) {
       absl::StrAppend(&line, "  [shows ", *entry.violation, "]");
     }
-    Out(line + "\n");
+    PrintStdout(line + "\n");
   }
   if (options.tags.empty() && !common.quiet && !tags.empty()) {
-    Out(absl::StrCat("\n--tag NAME shows one topic:\n  ", TagsText(tags),
-                     "\n"));
+    PrintStdout(absl::StrCat("\n--tag NAME shows one topic:\n  ",
+                             TagsText(tags), "\n"));
   }
   return bad ? sim::kUsage : sim::kHeld;
 }
@@ -242,7 +246,7 @@ int Format(const ScenarioOptions& options) {
     if (*formatted == *text) continue;
     const absl::Status written = sim::WriteFile(path, *formatted);
     if (!written.ok()) return PrintError(written.message());
-    Out(absl::StrCat(path, ": formatted\n"));
+    PrintStdout(absl::StrCat(path, ": formatted\n"));
   }
   return sim::kHeld;
 }
@@ -257,7 +261,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
         absl::StrCat("scenario ", options.verb, " does not support --json"),
         "`scenario check`, `list` and `schema` write JSON");
   }
-  if (options.swarm.on) {
+  if (options.swarm.enabled) {
     if (options.verb == "dump") return DumpSwarm(common, options);
     return PrintError("--swarm works only with `scenario dump`");
   }
@@ -273,7 +277,7 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   if (options.verb == "list") return List(common, options);
   if (options.verb == "fmt") return Format(options);
   if (options.verb == "schema") {
-    Out(sim::ScenarioJsonSchema());
+    PrintStdout(sim::ScenarioJsonSchema());
     return sim::kHeld;
   }
   if (options.verb == "reference") return Reference(options);

@@ -27,13 +27,13 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
                                    const sim::SwarmFlags& swarm,
                                    const std::vector<std::string>& settings,
                                    const std::optional<std::uint64_t>& seed) {
-  if (path.empty() && !swarm.on) {
+  if (path.empty() && !swarm.enabled) {
     PrintError(absl::StrCat(command, " requires a scenario"),
                "give a scenario; `fuzz` generates one");
     return std::nullopt;
   }
-  auto scenario = swarm.on ? LoadSwarmBase(common, path, settings)
-                           : LoadOrPrintError(common, path, settings);
+  auto scenario = swarm.enabled ? LoadSwarmBase(common, path, settings)
+                                : LoadOrPrintError(common, path, settings);
   if (!scenario) return std::nullopt;
   ChosenRun run;
   run.seed = ChooseSeed(seed, *scenario);
@@ -41,7 +41,7 @@ std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,
   PrintDiagnostics(common, chosen.diagnostics);
   if (!chosen.ok()) return std::nullopt;
   run.scenario = *std::move(chosen.scenario);
-  run.subject = path.empty() ? sim::kSwarmPath : path;
+  run.scenario_path = path.empty() ? sim::kSwarmPath : path;
   return run;
 }
 
@@ -49,7 +49,7 @@ std::string RerunCommandLine(Slice command, const RunOptionsCli& options,
                              std::uint64_t seed) {
   std::string line = sim::RunCommandLine(
       command, options.swarm, options.scenario, seed, options.settings);
-  if (!options.expect) absl::StrAppend(&line, " --no-expect");
+  if (!options.use_expectations) absl::StrAppend(&line, " --no-expect");
 
   if (options.until) {
     absl::StrAppend(&line, " --until ",

@@ -25,7 +25,7 @@ std::optional<sim::Scenario> LoadSwarmBase(
 struct ChosenRun {
   sim::Scenario scenario;
   std::uint64_t seed = 0;
-  std::string subject;  // the path of the scenario, or kSwarmPath
+  std::string scenario_path;  // the path of the scenario, or kSwarmPath
 };
 // Reads the scenario at `path`, or draws it if --swarm is given, and chooses
 // the seed. On an error, prints it and returns nullopt. `command` is used in

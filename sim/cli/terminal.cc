@@ -134,7 +134,7 @@ std::int64_t StatusLine::elapsed_ns() const {
   return sim::HostNanos() - began_ns_;
 }
 
-bool StatusLine::Due() const {
+bool StatusLine::IsRedrawDue() const {
   constexpr std::int64_t kRedrawEvery = 200'000'000;
   constexpr std::int64_t kLogEvery = 30'000'000'000;
   return !hidden_ &&
@@ -144,14 +144,14 @@ bool StatusLine::Due() const {
 void StatusLine::Show(const std::string& line) {
   if (hidden_) return;
   shown_ns_ = elapsed_ns();
-  if (!is_terminal_) return Err(line + "\n");
+  if (!is_terminal_) return PrintStderr(line + "\n");
   // Cut the line so that it does not wrap, because kEraseLine erases only one
   // row.
   const int widest = reports::Style().width;
   const int columns = Columns(STDERR_FILENO);
   const int width = columns == 0 ? widest : std::min(columns, widest);
   WriteToStderr(kEraseLine);
-  Err(reports::Clip(line, std::size_t(width)));
+  PrintStderr(reports::Clip(line, std::size_t(width)));
   drawn_ = true;
 }
 
@@ -167,7 +167,7 @@ std::string ClockText(std::int64_t ns) {
   return hours == 0 ? minutes : absl::StrCat(hours, ":", minutes);
 }
 
-void Out(Slice text) {
+void PrintStdout(Slice text) {
   if (!text.empty()) MarkOutputWritten();
   const std::string safe = SafeForTerminal(text, UsesColor());
   errno = 0;
@@ -178,17 +178,18 @@ void Out(Slice text) {
 
 void PrintHeader(const CommonOptions& common, Slice subject, std::uint64_t seed,
                  Slice design) {
-  if (common.verbose > 0) Out(sim::BuildLine() + "\n");
+  if (common.verbose > 0) PrintStdout(sim::BuildLine() + "\n");
   // If stdout is not a terminal, do not wrap: a program may parse the line.
   const std::string end = absl::StrCat("   seed ", sim::SeedText(seed), "\n");
   const auto width = static_cast<std::size_t>(StyleFor(common, 1).width);
   if (::isatty(1) == 0 ||
       subject.size() + design.size() + end.size() + 2 <= width) {
-    return Out(absl::StrCat(subject, design.empty() ? "" : "   ", design, end));
+    return PrintStdout(
+        absl::StrCat(subject, design.empty() ? "" : "   ", design, end));
   }
-  Out(absl::StrCat(subject, end));
+  PrintStdout(absl::StrCat(subject, end));
   for (const std::string& line : reports::WrapLines(design, width - 2)) {
-    Out(absl::StrCat("  ", line, "\n"));
+    PrintStdout(absl::StrCat("  ", line, "\n"));
   }
 }
 
@@ -202,7 +203,9 @@ int FinalExitCode(int code) {
   return sim::kToolFailed;
 }
 
-void Err(Slice text) { WriteToStderr(SafeForTerminal(text, UsesColor())); }
+void PrintStderr(Slice text) {
+  WriteToStderr(SafeForTerminal(text, UsesColor()));
+}
 
 int PrintError(Slice message, Slice help) {
   // A message that ends with its own advice knows better than the caller.
@@ -215,8 +218,8 @@ int PrintError(Slice message, Slice help) {
   error.message = std::string(message);
   error.help = std::string(help);
   RecordError(std::move(error));
-  Err(absl::StrCat("error: ", SafeForTerminal(message, false), "\n"));
-  if (!help.empty()) Err(absl::StrCat("  = help: ", help, "\n"));
+  PrintStderr(absl::StrCat("error: ", SafeForTerminal(message, false), "\n"));
+  if (!help.empty()) PrintStderr(absl::StrCat("  = help: ", help, "\n"));
   return sim::kUsage;
 }
 
@@ -229,7 +232,7 @@ void CatchInterrupts() {
 }
 
 void PrintWarning(Slice message) {
-  Err(absl::StrCat("warning: ", message, "\n"));
+  PrintStderr(absl::StrCat("warning: ", message, "\n"));
 }
 
 int PrintToolError(const absl::Status& status) {
@@ -244,9 +247,9 @@ void PrintDiagnostics(const CommonOptions& common,
     RecordError(diagnostic);
   }
   const bool color = StyleFor(common, STDERR_FILENO).color;
-  Err(settings::Render(diagnostics, {.color = color}));
+  PrintStderr(settings::Render(diagnostics, {.color = color}));
   if (settings::HasErrors(diagnostics)) {
-    Err(absl::StrCat(settings::Summary(diagnostics), "\n"));
+    PrintStderr(absl::StrCat(settings::Summary(diagnostics), "\n"));
   }
 }
 

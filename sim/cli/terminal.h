@@ -27,7 +27,7 @@ reports::Style StyleFor(const CommonOptions& common, int fd);
 // A line on stderr that shows the progress of a command. On a terminal it is
 // redrawn in place. With --quiet it is not shown.
 //
-//   if (status.Due()) status.Show(absl::StrCat(runs, " runs"));
+//   if (status.IsRedrawDue()) status.Show(absl::StrCat(runs, " runs"));
 class StatusLine {
  public:
   // What is printed if stderr is not a terminal.
@@ -36,7 +36,7 @@ class StatusLine {
                       NonTerminalMode in_log = kNothing);
 
   // True if it is time to show the line again.
-  bool Due() const;
+  bool IsRedrawDue() const;
   void Show(const std::string& line);
   // Erases the line. Call it before other output.
   void Clear();
@@ -60,8 +60,8 @@ void OnInterrupt(int signal);
 void CatchInterrupts();
 
 // Both escape control characters, other than those of a style from StyleFor.
-void Out(Slice text);  // to stdout, flushed
-void Err(Slice text);  // to stderr
+void PrintStdout(Slice text);  // to stdout, flushed
+void PrintStderr(Slice text);  // to stderr
 // Prints the header of a command that makes runs: the scenario, `design` if it
 // is not empty, and the seed. -v adds the build.
 void PrintHeader(const CommonOptions& common, Slice subject, std::uint64_t seed,

@@ -27,7 +27,7 @@ void AddInit(CommandLine* line) {
   };
   CLI::App* app =
       line->Add("init", "Write a commented example scenario", run, options);
-  app->add_option("verb", options->what,
+  app->add_option("verb", options->template_name,
                   "kv: the built-in database (default); programs: unmodified "
                   "Linux programs; SYSTEM: a supported system, such as consul "
                   "or mongodb; gallery: a directory of example scenarios")
@@ -64,7 +64,7 @@ void AddMutantList(CommandLine* line) {
   CLI::App* app =
       line->Add("mutants", "List the planted bugs that --mutant enables",
                 ListMutants, options);
-  app->add_option("word", options->word,
+  app->add_option("word", options->filter,
                   "List only the bugs that mention this word");
   line->AddCommon(app);
 }
@@ -74,19 +74,19 @@ void AddScore(CommandLine* line) {
   CLI::App* app =
       line->Add("score", "Test how many planted bugs the swarm finds",
                 ScoreMutants, score);
-  AddRepeated(app, "--mutant", &score->mutants,
-              "A planted bug to score (default: all)");
-  AddCount(app, "--runs", &score->runs,
-           "Max runs per planted bug (default: 100)");
+  AddRepeatedOption(app, "--mutant", &score->mutants,
+                    "A planted bug to score (default: all)");
+  AddCountOption(app, "--runs", &score->runs,
+                 "Max runs per planted bug (default: 100)");
   AddSeeds(app, "Seeds for each planted bug, instead of --runs: A..B",
            [score](std::uint64_t first, std::uint64_t count) {
              score->first_seed = first;
              score->runs = count;
            });
   app->get_option("--seeds")->excludes("--runs");
-  AddDuration(app, "--for", &score->real_ns, "Wall-clock time budget");
-  AddCount(app, "-j,--jobs", &score->workers,
-           "Number of workers (default: one per core)");
+  AddDuration(app, "--for", &score->time_budget_ns, "Wall-clock time budget");
+  AddCountOption(app, "-j,--jobs", &score->workers,
+                 "Number of workers (default: one per core)");
   AddFeature(app, &score->feature)
       ->check(CLI::IsMember(sim::DefaultSystem().features()).description(""));
   AddSettings(app, &score->settings);
@@ -118,18 +118,18 @@ void AddQuery(CommandLine* line) {
   line->AddCommon(app);
 }
 
-void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
+void AddProgramOptions(CLI::App* app, ProgramOptionsCli* options) {
   app->add_option(
       "--setup", options->setup,
       "Command that prepares the directory; its writes are treated as synced");
   app->add_option("--run", options->run, "Command to test");
   app->add_option("--verify", options->verify,
                   "Command that fails if data is corrupted or lost");
-  app->add_option("--ack", options->ack,
+  app->add_option("--ack", options->ack_pattern,
                   "Also treat output lines that match this regular expression "
                   "as acknowledgements");
   app->add_option(
-         "--also", options->also,
+         "--also", options->further_tests,
          "Also test: recovery (a power loss during recovery), again (a second "
          "run after the crash), full (a full disk and failed syncs)")
       ->delimiter(',')
@@ -137,7 +137,7 @@ void AddProgram(CLI::App* app, ProgramOptionsCli* options) {
   app->add_option("--html", options->html, "Write an HTML report to this file");
   app->add_option("--junit", options->junit, "Write JUnit XML to this file");
   app->add_option(
-      "--real", options->real,
+      "--real", options->real_file_systems,
       "Also test on real file systems (requires root): ext4,xfs,btrfs");
   AddSeconds(app, "--for", &options->seconds, /*min=*/0,
              "Time limit for testing a program, such as 90 (seconds) or 5min; "
@@ -158,8 +158,9 @@ void AddCrashcheck(CommandLine* line) {
   const auto program = std::make_shared<ProgramOptionsCli>();
   const auto run = [program](const CommonOptions& common,
                              const CrashcheckOptions& given) {
-    return program->any() ? CrashcheckProgram(common, *program, given)
-                          : Crashcheck(common, given);
+    return program->has_any_command()
+               ? CrashcheckProgram(common, *program, given)
+               : Crashcheck(common, given);
   };
   const auto options = std::make_shared<CrashcheckOptions>();
   CLI::App* app = line->Add(
@@ -186,27 +187,31 @@ void AddCrashcheck(CommandLine* line) {
       "replica, and sometimes a second one during recovery. Accepts --seed, "
       "--set and --runs.");
   app->add_option("scenario", options->scenario, "A TOML scenario");
-  AddProgram(app, program.get());
+  AddProgramOptions(app, program.get());
   AddSettings(app, &options->settings);
-  AddCount(app, "--runs", &options->runs,
-           "Max crash states to test for a program (default: no limit) or a "
-           "scenario (default: 500)");
+  AddCountOption(
+      app, "--runs", &options->runs,
+      "Max crash states to test for a program (default: no limit) or a "
+      "scenario (default: 500)");
   app->add_option(
       "--engine", options->engine,
       "Storage engine: lsm, btree, sqlite or memory (default: lsm)");
-  AddCount(app, "--ops", &options->operations,
-           "Number of operations (default: 24)");
+  AddCountOption(app, "--ops", &options->operations,
+                 "Number of operations (default: 24)");
   app->add_option("--file-system", options->file_system,
                   "File system model: posix-strict, ext4-ordered, xfs-like, "
                   "...; with --run, a list such as ext4,xfs,btrfs");
-  AddCount(app, "--states", &options->states,
-           "Max states per crash point; larger sets are sampled (default: 64)");
+  AddCountOption(
+      app, "--states", &options->states,
+      "Max states per crash point; larger sets are sampled (default: 64)");
   AddSeed(app, &options->seed);
-  AddRepeated(app, "--mutant", &options->mutants, "Enable a planted bug");
-  app->add_option("--case", options->only, "Run a single case, such as 17.5");
+  AddRepeatedOption(app, "--mutant", &options->mutants, "Enable a planted bug");
+  app->add_option("--case", options->only_case,
+                  "Run a single case, such as 17.5");
   app->parse_complete_callback([app, options] {
     for (const CLI::Option* option : app->get_options()) {
-      if (option->count() > 0) options->given.push_back(option->get_name());
+      if (option->count() > 0)
+        options->given_options.push_back(option->get_name());
     }
   });
   line->AddCommon(app);
@@ -218,30 +223,32 @@ void AddCompare(CommandLine* line) {
       "compare", "Compare designs under identical workloads and faults",
       CompareDesigns, options);
   app->add_option("scenario", options->scenario, "A TOML scenario")->required();
-  AddRepeated(app, "--axis", &options->axes,
-              "KEY=A,B: setting to vary, such as storage.engine=btree,lsm "
-              "(default: the scenario's [matrix])");
+  AddRepeatedOption(
+      app, "--axis", &options->axes,
+      "KEY=A,B: setting to vary, such as storage.engine=btree,lsm "
+      "(default: the scenario's [matrix])");
   AddSettings(app, &options->settings);
   AddSeeds(app, "Seeds for each design: A..B, or N for the first N",
            [options](std::uint64_t first, std::uint64_t count) {
              options->first_seed = first;
              options->seeds = count;
            });
-  AddRepeated(app, "--where", &options->needs,
-              "Conditions that a design must meet in every run: lost_acks==0, "
-              "write_p99<5ms, linearizable");
-  AddRepeated(app, "--best", &options->best,
-              "Recommend the design that is best in this metric, such as "
-              "throughput; further metrics break ties");
-  app->add_option("--a-year", options->rates,
+  AddRepeatedOption(
+      app, "--where", &options->constraints,
+      "Conditions that a design must meet in every run: lost_acks==0, "
+      "write_p99<5ms, linearizable");
+  AddRepeatedOption(app, "--best", &options->ranking_metrics,
+                    "Recommend the design that is best in this metric, such as "
+                    "throughput; further metrics break ties");
+  app->add_option("--a-year", options->yearly_failure_rates,
                   "Estimate yearly downtime and data loss from failure rates: "
                   "failures=4,repair=1h,disks=1.57%,rebuild=6h");
-  AddCount(app, "-j,--jobs", &options->workers,
-           "Number of workers (default: one per core)");
+  AddCountOption(app, "-j,--jobs", &options->workers,
+                 "Number of workers (default: one per core)");
   app->add_option("--format", options->format, "text, json, csv or md")
       ->check(CLI::IsMember({"text", "json", "csv", "md"}));
   app->add_option("--html", options->html, "Write an HTML report to this file");
-  AddParts(app, &options->parts);
+  AddPartOptions(app, &options->parts);
   app->add_option("--resume", options->resume,
                   "Reuse the runs in this results directory, from the same "
                   "comparison started with --parts");
@@ -358,7 +365,7 @@ void AddExamples(CLI::App* top) {
   }
 }
 
-void AddTools(CommandLine* line) {
+void AddToolCommands(CommandLine* line) {
   AddInit(line);
   AddMutantList(line);
   AddScore(line);
@@ -385,7 +392,8 @@ int ReplayProgramFinding(const CommonOptions& common,
 
 int main(int argc, char** argv) {
   namespace cli = wringer::cli;
-  return cli::Main(argc, argv,
-                   {cli::AddTools, cli::AddExamples, cli::IsProgramFinding,
-                    cli::ReplayProgramFinding, cli::OpenBundle});
+  return cli::Main(
+      argc, argv,
+      {cli::AddToolCommands, cli::AddExamples, cli::IsProgramFinding,
+       cli::ReplayProgramFinding, cli::OpenBundle});
 }

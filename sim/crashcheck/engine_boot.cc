@@ -63,7 +63,7 @@ absl::Status SimulatedEngine::Run(
     absl::FunctionRef<void(storage::StorageEngine&)> body,
     absl::FunctionRef<void()> on_change) {
   on_change_ = &on_change;
-  changes_ = disk_->change_count();
+  last_change_count_ = disk_->change_count();
   world_.AddObserver(this);
   bool done = false;
   runtime_.Spawn("crashcheck", [&] {
@@ -80,8 +80,8 @@ absl::Status SimulatedEngine::Run(
 
 void SimulatedEngine::AfterEvent(const EventRecord&) {
   const std::uint64_t changes = disk_->change_count();
-  if (changes == changes_) return;
-  changes_ = changes;
+  if (changes == last_change_count_) return;
+  last_change_count_ = changes;
   (*on_change_)();
 }
 

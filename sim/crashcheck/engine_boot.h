@@ -64,7 +64,8 @@ class SimulatedEngine final : private WorldObserver {
   std::unique_ptr<env::FileSystem> files_;
   env::Env env_;
   std::unique_ptr<storage::StorageEngine> engine_;
-  std::uint64_t changes_ = 0;  // change_count() at the last on_change_ call
+  // change_count() at the last on_change_ call.
+  std::uint64_t last_change_count_ = 0;
   const absl::FunctionRef<void()>* on_change_ = nullptr;
 };
 

@@ -61,7 +61,7 @@ class CrashExplorer {
     engine_options_.disk = std::move(disk);
     engine_options_.mutants = options.mutants;
     engine_options_.stacks = &stacks_;
-    result_.unreached = options.mutants;
+    result_.unreached_mutants = options.mutants;
   }
 
   absl::StatusOr<StorageCheckResult> Run();
@@ -95,12 +95,13 @@ class CrashExplorer {
                             const BatchBounds& bounds) const;
   void Fail(std::string what);
   void NoteMutants(const SimulatedEngine& life) {
-    std::erase_if(result_.unreached,
+    std::erase_if(result_.unreached_mutants,
                   [&life](Mutant mutant) { return life.Reached(mutant); });
   }
   bool OnPath(std::size_t level, std::uint64_t point) const {
-    return options_.only.empty() || (level < options_.only.size() &&
-                                     options_.only[level].point == point);
+    return options_.only_case.empty() ||
+           (level < options_.only_case.size() &&
+            options_.only_case[level].point == point);
   }
 
   const StorageCheckOptions& options_;
@@ -110,8 +111,8 @@ class CrashExplorer {
   SimulatedEngineOptions engine_options_;
 
   CrashPath path_;  // the crashes before this boot
-  const PostRecoveryWrite* post_recovery_ =
-      nullptr;  // writes of the earlier boots
+  // Writes of the earlier boots.
+  const PostRecoveryWrite* post_recovery_ = nullptr;
   absl::flat_hash_map<std::uint64_t, RecoveredState> seen_;
   BatchBounds bounds_;         // for the workload so far
   std::size_t operation_ = 0;  // number of the current operation
@@ -121,14 +122,15 @@ class CrashExplorer {
 
 absl::StatusOr<StorageCheckResult> CrashExplorer::Run() {
   {
-    engine_options_.seed = RandomKey(options_.seed, Purpose("crashcheck.life"));
+    engine_options_.seed =
+        RandomKey(options_.seed, PurposeId("crashcheck.life"));
     SimulatedEngine life(engine_options_, nullptr);
     RunWorkload(&life);
     NoteMutants(life);
   }
-  if (max_depth_ < options_.only.size() && !result_.violation) {
+  if (max_depth_ < options_.only_case.size() && !result_.violation) {
     return absl::NotFoundError(
-        absl::StrCat("unknown case ", ToText(options_.only)));
+        absl::StrCat("unknown case ", ToText(options_.only_case)));
   }
   return std::move(result_);
 }
@@ -154,7 +156,7 @@ void CrashExplorer::RunWorkload(SimulatedEngine* life) {
   };
   std::uint64_t point = 0;
   const auto on_change = [&] {
-    ++result_.count.points;
+    ++result_.count.crash_points;
     ++point;
     BatchBounds bounds = bounds_;
     bounds.durable =
@@ -163,7 +165,7 @@ void CrashExplorer::RunWorkload(SimulatedEngine* life) {
         operation_ == 0
             ? "while the engine opened an empty disk"
             : absl::StrCat("during or after operation ", operation_);
-    Crash(life, bounds, point, options_.states, when);
+    Crash(life, bounds, point, options_.states_per_point, when);
   };
   const absl::Status ended = life->Run(body, on_change);
   if (!ended.ok()) Fail(std::string(ended.message()));
@@ -212,10 +214,12 @@ std::uint64_t CrashExplorer::Crash(SimulatedEngine* life,
   const CrashStates states =
       LegalCrashStates(engine_options_.disk.profile, units, most,
                        RandomKey(options_.seed, level, point));
-  if (states.sampled && most == options_.states) ++result_.count.sampled;
+  if (states.sampled && most == options_.states_per_point)
+    ++result_.count.sampled_crash_points;
   for (std::size_t i = 0; i < states.kept.size(); ++i) {
     const CrashStep step{.point = point, .state = i + 1};
-    if (!options_.only.empty() && !(options_.only[level] == step)) continue;
+    if (!options_.only_case.empty() && !(options_.only_case[level] == step))
+      continue;
     KeepUnits(states.kept[i], &units);
     path_.push_back(step);
     max_depth_ = std::max(max_depth_, path_.size());
@@ -246,7 +250,7 @@ std::uint64_t CrashExplorer::VisitState(const DurableImage& image,
     const RecoveredState& before = at->second;
     const bool covered =
         before.level <= now.level && before.min_batches >= bounds.durable;
-    if (covered && options_.only.empty()) return before.min_batches;
+    if (covered && options_.only_case.empty()) return before.min_batches;
     at->second = now;
   }
   if (is_new) ++result_.count.states;
@@ -259,12 +263,12 @@ std::uint64_t CrashExplorer::VisitState(const DurableImage& image,
 std::uint64_t CrashExplorer::Recover(const DurableImage& image,
                                      const BatchBounds& bounds) {
   const bool crash_again =
-      path_.size() <= options_.depth &&
-      (options_.only.empty() || path_.size() < options_.only.size());
+      path_.size() <= options_.max_nested_crashes &&
+      (options_.only_case.empty() || path_.size() < options_.only_case.size());
   const std::uint64_t min_batches = RecoverOnce(image, bounds, crash_again);
   const bool crashed_again =
       result_.violation && result_.violation->path.size() > path_.size();
-  if (!crashed_again || !options_.only.empty()) return min_batches;
+  if (!crashed_again || !options_.only_case.empty()) return min_batches;
   // If this recovery also fails without a second power loss, report only this
   // simpler failure.
   std::optional<StorageViolation> longer;
@@ -310,7 +314,7 @@ std::uint64_t CrashExplorer::RecoverOnce(const DurableImage& image,
                                          bool crash_again) {
   // Use a different seed for each boot, so that boots get different entropy.
   engine_options_.seed =
-      RandomKey(options_.seed, Purpose("crashcheck.life"), path_.size());
+      RandomKey(options_.seed, PurposeId("crashcheck.life"), path_.size());
   SimulatedEngine life(engine_options_, &image);
   absl::StatusOr<storage::RecoveryReport> report =
       absl::UnknownError("not opened");
@@ -328,7 +332,8 @@ std::uint64_t CrashExplorer::RecoverOnce(const DurableImage& image,
     read = it->status();
     it.reset();
     writes = crash_again && read.ok();
-    if (writes) written = WriteOneBatch(&engine, report->recovered.value() + 1);
+    if (writes)
+      written = WriteOneBatch(&engine, report->recovered_sequence.value() + 1);
   };
   std::uint64_t min_batches = std::numeric_limits<std::uint64_t>::max();
   std::uint64_t point = 0;
@@ -342,7 +347,7 @@ std::uint64_t CrashExplorer::RecoverOnce(const DurableImage& image,
           std::max(now.durable, life.engine().durable_sequence().value());
     }
     min_batches = std::min(
-        min_batches, Crash(&life, now, point, options_.states,
+        min_batches, Crash(&life, now, point, options_.states_per_point,
                            "during recovery from the previous power loss"));
   };
   const absl::Status ended = life.Run(body, on_change);
@@ -355,7 +360,7 @@ std::uint64_t CrashExplorer::RecoverOnce(const DurableImage& image,
     Fail(absl::StrCat("recovery failed: ", why.message()));
     return min_batches;
   }
-  const std::uint64_t found = report->recovered.value();
+  const std::uint64_t found = report->recovered_sequence.value();
   std::string wrong = CheckContents(found, contents, bounds);
   if (wrong.empty() && !written.ok()) {
     wrong = absl::StrCat("the first write after recovery failed: ",

@@ -52,19 +52,20 @@ struct StorageCheckOptions {
   std::uint32_t operations = 24;
   // How many more power losses may follow the first. Each one interrupts the
   // recovery from the previous one.
-  std::uint32_t depth = 1;
+  std::uint32_t max_nested_crashes = 1;
   // The maximum number of states to try at a crash point. If there are more, a
   // sample is tried.
-  std::size_t states = 64;
+  std::size_t states_per_point = 64;
   std::vector<Mutant> mutants;
-  CrashPath only;  // if not empty: run only this case
+  CrashPath only_case;  // if not empty: run only this case
 };
 
 struct StorageCheckCount {
-  std::uint64_t points = 0;           // crash points in the workload
+  std::uint64_t crash_points = 0;     // crash points in the workload
   std::uint64_t recovery_points = 0;  // crash points in recoveries
   std::uint64_t states = 0;           // distinct disks, each recovered
-  std::uint64_t sampled = 0;  // crash points (both kinds) with too many states
+  // Crash points (both kinds) with too many states.
+  std::uint64_t sampled_crash_points = 0;
 };
 
 // A power loss, described for people.
@@ -85,7 +86,7 @@ struct StorageCheckResult {
   StorageCheckCount count;
   // Planted bugs whose changed line was never executed, so the check did not
   // test them.
-  std::vector<Mutant> unreached;
+  std::vector<Mutant> unreached_mutants;
   std::optional<StorageViolation> violation;  // the first; ends the check
 };
 

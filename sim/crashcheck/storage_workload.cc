@@ -63,7 +63,7 @@ void ApplyTo(const storage::WriteBatch& batch, StorageContents* contents) {
 
 StorageWorkload DrawStorageWorkload(std::uint64_t seed,
                                     std::uint32_t operations) {
-  const Random random(seed, Purpose("crashcheck.workload"));
+  const Random random(seed, PurposeId("crashcheck.workload"));
   StorageWorkload workload;
   workload.contents.emplace_back();
   for (std::uint32_t i = 0; i < operations; ++i) {

@@ -24,8 +24,8 @@ constexpr char kUsualCauses[] =
 
 constexpr std::uint64_t kEventsShown = 6;
 
-bool Record(const Scenario& scenario, std::uint64_t seed,
-            WindowRecorder* recorder) {
+bool RunWithRecorder(const Scenario& scenario, std::uint64_t seed,
+                     WindowRecorder* recorder) {
   RunOptions options;
   options.seed = seed;
   options.observers.push_back(recorder);
@@ -37,7 +37,7 @@ std::string WindowText(EventWindow window) {
                       ", different by event ", CountText(window.last));
 }
 
-DigestTrail TrailOfRun(const RunResult& result) {
+DigestTrail DigestTrailOfRun(const RunResult& result) {
   return {result.digest_marks, result.events, result.digest};
 }
 
@@ -65,7 +65,8 @@ std::string DivergenceReport(const Scenario& scenario, std::uint64_t seed,
   WindowRecorder left(window);
   WindowRecorder right(window);
   const std::string where = absl::StrCat("  ", WindowText(window), "\n");
-  if (!Record(scenario, seed, &left) || !Record(scenario, seed, &right)) {
+  if (!RunWithRecorder(scenario, seed, &left) ||
+      !RunWithRecorder(scenario, seed, &right)) {
     return where;
   }
   return absl::StrCat(where, DivergenceText(CompareWindows(left, right)));
@@ -80,7 +81,7 @@ std::string CapsuleDivergenceReport(const Scenario& capsule, std::uint64_t seed,
   shown.last = std::min(window.last, window.after + kEventsShown);
   WindowRecorder recorder(shown);
   std::string out = absl::StrCat("  ", WindowText(window), "\n");
-  if (!Record(capsule, seed, &recorder)) return out;
+  if (!RunWithRecorder(capsule, seed, &recorder)) return out;
   for (const EventRecord& event : recorder.events()) {
     const bool agreed = event.number <= window.after;
     absl::StrAppend(&out, agreed ? "  last match   " : "  this build   ",
@@ -104,8 +105,9 @@ absl::StatusOr<std::string> DifferenceFromCapsule(const FinishedRun& run,
                                                   bool other_host) {
   const Scenario& scenario = run.scenario;
   const std::uint64_t seed = run.result.seed;
-  WR_ASSIGN_OR_RETURN(const DigestTrail trail, sim::TrailOf(*scenario.capsule));
-  const auto window = FirstDifference(trail, run.result, !run.whole());
+  WR_ASSIGN_OR_RETURN(const DigestTrail trail,
+                      sim::DigestTrailOf(*scenario.capsule));
+  const auto window = FirstDifference(trail, run.result, !run.ran_to_end());
   if (!window) return "";
   // If files have changed, the first different event explains nothing.
   std::string text =
@@ -113,8 +115,8 @@ absl::StatusOr<std::string> DifferenceFromCapsule(const FinishedRun& run,
   // A second run tells whether this build is nondeterministic, or only another
   // one.
   const auto again = RunOnce(scenario, seed);
-  const auto own = again.ok() ? FirstDifference(TrailOfRun(again->result),
-                                                run.result, !run.whole())
+  const auto own = again.ok() ? FirstDifference(DigestTrailOfRun(again->result),
+                                                run.result, !run.ran_to_end())
                               : std::nullopt;
   if (own)
     return absl::StrCat(text, "  Two runs of this build differ as well:\n",
@@ -144,13 +146,13 @@ absl::StatusOr<RunComparison> RunTwice(const Scenario& scenario,
   for (RunResult& result : both.runs) {
     WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(scenario, options));
     result = std::move(run.result);
-    both.compared = result.end != RunEnd::kWallLimit;
+    both.compared = result.end_reason != RunEnd::kWallLimit;
     if (!both.compared) return both;
   }
-  both.window =
-      FirstDifference(TrailOfRun(both.runs[0]), TrailOfRun(both.runs[1]));
+  both.window = FirstDifference(DigestTrailOfRun(both.runs[0]),
+                                DigestTrailOfRun(both.runs[1]));
   if (host != nullptr)
-    both.calls = host->CompareSyscalls(both.runs[0], both.runs[1]);
+    both.syscalls = host->CompareSyscalls(both.runs[0], both.runs[1]);
   return both;
 }
 
@@ -160,8 +162,8 @@ std::string RunComparisonJson(const std::string& path, std::uint64_t seed,
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-verify-1");
   json.Field("scenario", path).Field("seed", SeedText(seed));
-  json.Field("passed", both.code() == kHeld);
-  json.Field("inconclusive", both.code() == kInconclusive);
+  json.Field("passed", both.exit_code() == kHeld);
+  json.Field("inconclusive", both.exit_code() == kInconclusive);
   json.Key("digests").Array();
   for (const RunResult& run : both.runs) {
     if (both.compared) json.Hex(run.digest);
@@ -170,10 +172,10 @@ std::string RunComparisonJson(const std::string& path, std::uint64_t seed,
   json.Key("differ_between_events").Array();
   if (both.window) json.Uint(both.window->after).Uint(both.window->last);
   json.End();
-  if (both.calls) {
-    json.Field("system_calls", both.calls->calls);
-    json.Key("digest_of_calls").Hex(both.calls->digest);
-    json.Field("first_differing_call", both.calls->difference);
+  if (both.syscalls) {
+    json.Field("system_calls", both.syscalls->calls);
+    json.Key("digest_of_calls").Hex(both.syscalls->digest);
+    json.Field("first_differing_call", both.syscalls->difference);
   }
   json.End();
   return out + "\n";
@@ -188,7 +190,7 @@ std::string RunComparisonText(const Scenario& scenario, std::uint64_t seed,
                         " of real time (run.limits.wall)\n");
   }
   if (both.syscalls_differ()) {
-    return "FAIL   not deterministic\n" + both.calls->difference;
+    return "FAIL   not deterministic\n" + both.syscalls->difference;
   }
   if (!both.window && both.cut_short()) {
     return absl::StrCat(
@@ -199,10 +201,10 @@ std::string RunComparisonText(const Scenario& scenario, std::uint64_t seed,
     return absl::StrCat(
         "PASS   two runs of ", CountText(first.events), " events, same digest ",
         reports::DigestText(first.digest),
-        both.calls ? absl::StrCat("; all ", CountText(both.calls->calls),
-                                  " syscalls are identical, digest ",
-                                  reports::DigestText(both.calls->digest))
-                   : "",
+        both.syscalls ? absl::StrCat("; all ", CountText(both.syscalls->calls),
+                                     " syscalls are identical, digest ",
+                                     reports::DigestText(both.syscalls->digest))
+                      : "",
         "\n");
   }
   return absl::StrCat("FAIL   not deterministic: digests ",

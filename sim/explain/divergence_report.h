@@ -33,14 +33,16 @@ struct RunComparison {
   // False if the time limit stopped a run, so that the runs were not compared.
   bool compared = true;
   std::optional<EventWindow> window;
-  std::optional<SyscallComparison> calls;  // if the nodes are programs
+  std::optional<SyscallComparison> syscalls;  // if the nodes are programs
 
-  bool syscalls_differ() const { return calls && !calls->difference.empty(); }
+  bool syscalls_differ() const {
+    return syscalls && !syscalls->difference.empty();
+  }
   // Equal runs prove little if a limit stopped them early.
   bool cut_short() const {
-    return !compared || runs[0].end == RunEnd::kEventLimit;
+    return !compared || runs[0].end_reason == RunEnd::kEventLimit;
   }
-  ExitCode code() const {
+  ExitCode exit_code() const {
     if (window || syscalls_differ()) return kNotDeterministic;
     return cut_short() ? kInconclusive : kHeld;
   }

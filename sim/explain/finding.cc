@@ -31,7 +31,7 @@ class TraceExcerpt {
  public:
   explicit TraceExcerpt(const JudgedRun& run)
       : has_load_(run.result.load_began > 0) {
-    const Violation* const violation = run.verdict.principal();
+    const Violation* const violation = run.verdict.principal_violation();
     if (violation == nullptr) {
       moments_[run.result.load_ended];
       return;
@@ -39,13 +39,13 @@ class TraceExcerpt {
     moments_[violation->time.from_ns];
     moments_[violation->time.to_ns];
     const reports::Finding* const anomaly = violation->anomaly();
-    if (anomaly != nullptr && anomaly->victim_op != reports::kNoOp) {
+    if (anomaly != nullptr && anomaly->missed_write != reports::kNoOp) {
       const Nanos returned =
-          run.result.history.op(anomaly->victim_op).return_ns;
+          run.result.history.op(anomaly->missed_write).return_ns;
       if (returned < violation->time.to_ns) moments_[returned];
     }
     if (const LostValue* const lost = violation->lost_value())
-      moments_[lost->at];
+      moments_[lost->node_stopped_at];
   }
 
   void Add(const TraceLine& line) {
@@ -97,7 +97,7 @@ absl::StatusOr<Scenario> WriteCapsule(const FinishedRun& run, CapsuleSpec about,
                                       const FindingLocation& place) {
   about.build = BuildLine();
   about.summary = BriefReportOf({run.scenario, run.result, run.verdict,
-                                 place.subject, place.replay})
+                                 place.scenario_path, place.replay_command})
                       .headline;
   Scenario capsule = MakeCapsule(run.judged(), std::move(about));
   WR_RETURN_IF_ERROR(
@@ -111,9 +111,14 @@ absl::StatusOr<SavedFinding> WriteReports(const FinishedRun& run,
                                           const Scenario& capsule,
                                           const Causes* causes,
                                           const FindingLocation& place) {
-  const RunToReport printed{capsule,       run.result,     run.verdict,
-                            place.subject, place.replay,   run.real_ns,
-                            causes,        place.directory};
+  const RunToReport printed{capsule,
+                            run.result,
+                            run.verdict,
+                            place.scenario_path,
+                            place.replay_command,
+                            run.real_ns,
+                            causes,
+                            place.directory};
   Reporter reporter(printed);
   TraceExcerpt trace(run.judged());
   RunOptions options;
@@ -124,7 +129,7 @@ absl::StatusOr<SavedFinding> WriteReports(const FinishedRun& run,
     trace.Add(line);
     reporter.OnTrace(line);
   };
-  WR_ASSIGN_OR_RETURN(const bool same, Repeat(printed.judged(), options));
+  WR_ASSIGN_OR_RETURN(const bool same, RepeatRun(printed.judged(), options));
   SavedFinding saved{reporter.Finish(same)};
   if (!same) saved.divergence = NondeterminismText(capsule, run.result.seed);
   const std::pair<Slice, std::string> files[] = {
@@ -153,7 +158,7 @@ std::optional<ShrinkResult> Shrink(const FinishedRun& run,
     reruns->Remember(starts[0], TrialOf(run.judged(), target));
   }
   ShrinkResult shrunk =
-      Shrinker(reruns, ShrinkOptionsFor(target), {}).RunFirst(starts);
+      Shrinker(reruns, ShrinkOptionsFor(target), {}).RunFirstFailing(starts);
   if (!shrunk.reproduced || SizeOf(shrunk.scenario) == shrunk.before)
     return std::nullopt;
   return shrunk;
@@ -178,7 +183,7 @@ SettingTrials SettingTrialsFor(const Scenario& scenario) {
                                              : SettingTrials::kAll;
 }
 
-ShrunkFrom ShrunkFromOf(const RunResult& original, bool complete) {
+ShrunkFrom MakeShrunkFrom(const RunResult& original, bool complete) {
   const auto faults =
       absl::c_count_if(original.ledger.entries(), [](const LedgerEntry& entry) {
         return entry.fault.kind != FaultKind::kHeal;
@@ -209,10 +214,11 @@ absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
         RunOnce(shrunk->scenario, *shrunk->scenario.seed);
     if (small.ok()) MakePrincipal(reruns.target().signature, &small->verdict);
     // Otherwise the system is not deterministic, and the original is explained.
-    if (small.ok() && small->verdict.failing() != nullptr &&
-        Matches(reruns.target().signature, *small->verdict.failing())) {
-      return ReplaceFinding(*small, ShrunkFromOf(run.result, shrunk->complete),
-                            place, &reruns);
+    if (small.ok() && small->verdict.failing_violation() != nullptr &&
+        Matches(reruns.target().signature,
+                *small->verdict.failing_violation())) {
+      return ReplaceFinding(
+          *small, MakeShrunkFrom(run.result, shrunk->complete), place, &reruns);
     }
   }
   const Causes causes = CausesAfterShrinking(run, &reruns);
@@ -244,7 +250,7 @@ absl::StatusOr<Scenario> CapsuleOfScenario(const std::string& path,
   if (!scenario.seed)
     return absl::FailedPreconditionError(path + " has no seed");
   WR_ASSIGN_OR_RETURN(const FinishedRun run, RunOnce(scenario, *scenario.seed));
-  if (run.verdict.principal() == nullptr)
+  if (run.verdict.principal_violation() == nullptr)
     return absl::FailedPreconditionError(path + " has no violation");
   CapsuleSpec about;
   about.build = BuildLine();

@@ -24,9 +24,9 @@ inline constexpr char kCapsuleFile[] = "capsule.toml";
 inline constexpr char kOriginalFile[] = "original.toml";
 
 struct FindingLocation {
-  std::string directory;  // created if it is missing
-  std::string subject;    // the scenario's path, for the reports
-  std::string replay;     // the command that replays the saved failure
+  std::string directory;       // created if it is missing
+  std::string scenario_path;   // the scenario's path, for the reports
+  std::string replay_command;  // the command that replays the saved failure
   // Where it was found: CapsuleSpec::scenarios, runs and failed_runs.
   CapsuleSpec origin{};
 };
@@ -56,7 +56,7 @@ absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
                                             const ShrunkFrom& from,
                                             const FindingLocation& place,
                                             TrialRunner* reruns);
-ShrunkFrom ShrunkFromOf(const RunResult& original, bool complete);
+ShrunkFrom MakeShrunkFrom(const RunResult& original, bool complete);
 
 // Runs a scenario that has a seed, such as a kept failure, and returns the
 // capsule of that run. Returns kFailedPrecondition if it has no seed or no

@@ -48,13 +48,13 @@ std::string NameOf(const JudgedRun& run, const Stream& stream, bool exact) {
 
 // " without n2, n5, which failed permanently"; empty if every node was healed.
 std::string FailedNodesSuffix(const RunResult& result) {
-  if (result.lost.empty()) return "";
-  return absl::StrCat(" without ", NodeNames(result.lost),
+  if (result.lost_nodes.empty()) return "";
+  return absl::StrCat(" without ", NodeNames(result.lost_nodes),
                       ", which failed permanently");
 }
 
-std::string WaivedText(const Scenario& scenario, const Waived& waived) {
-  return waived.text() + SystemOf(scenario).WordsFor(scenario).weakness;
+std::string WaivedText(const Scenario& scenario, const DetailedWaiver& waived) {
+  return waived.text() + SystemOf(scenario).DescriptionOf(scenario).weakness;
 }
 
 std::string ListText(const std::vector<std::string>& keys) {
@@ -94,7 +94,7 @@ std::string DisturbanceText(const JudgedRun& run, const Outage& outage) {
 }
 
 // ". If that is acceptable, set run.settle = \"5s\""; empty without a setting.
-std::string AllowanceText(const LivenessFacts& facts, Nanos needed) {
+std::string RecoveryTimeHint(const LivenessFacts& facts, Nanos needed) {
   if (facts.recovery_setting.empty()) return "";
   return absl::StrCat(". If that is acceptable, set ", facts.recovery_setting,
                       " = \"", needed / kSecond + 1, "s\"");
@@ -141,7 +141,7 @@ std::string FairWorldText(const JudgedRun& run, const FairRerun& fair) {
 // without faults".
 std::string DegradationText(const JudgedRun& run, const Outage& outage) {
   const std::string when = TimeText(outage.time);
-  if (outage.fair && outage.control.all == 0) {
+  if (outage.fair_rerun && outage.control_run_calls.all == 0) {
     return absl::StrCat(
         "only ", reports::ShareText(outage.calls.OkPerMillion()), " of ",
         CountText(outage.calls.all), " ", NameOf(run, outage.stream, true),
@@ -152,12 +152,12 @@ std::string DegradationText(const JudgedRun& run, const Outage& outage) {
       outage.kind == Outage::Kind::kSlow
           ? absl::StrCat("only ", PerSecondText(outage.calls, outage.time),
                          " operations per second succeeded", time,
-                         PerSecondText(outage.control, outage.time))
+                         PerSecondText(outage.control_run_calls, outage.time))
           : absl::StrCat(
                 "only ", reports::ShareText(outage.calls.OkPerMillion()),
                 " of ", CountText(outage.calls.all), " ",
                 NameOf(run, outage.stream, true), " calls succeeded", time,
-                reports::ShareText(outage.control.OkPerMillion()));
+                reports::ShareText(outage.control_run_calls.OkPerMillion()));
   if (outage.waiver) {
     return absl::StrCat(text, " in a run without faults; not checked: ",
                         Info(*outage.waiver).reason);
@@ -173,7 +173,7 @@ std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
       ShortDuration(outage.time.to_ns),
       ", after the last fault had ended; the allowed recovery time is ",
       ShortDuration(outage.recovery_time),
-      AllowanceText(run.result.liveness, outage.time.length()));
+      RecoveryTimeHint(run.result.liveness, outage.time.length()));
 }
 
 // "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
@@ -183,20 +183,21 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
   std::string text =
       down ? FailedCallsText(run, outage.stream, outage.calls, outage.time)
            : DegradationText(run, outage);
-  if (outage.stuck() || outage.slow)
-    return text + FairWorldText(run, *outage.fair);
+  if (outage.stuck() || outage.only_poor_performance)
+    return text + FairWorldText(run, *outage.fair_rerun);
   if (!down) return text;
   if (outage.waiver) {
     return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
   }
-  if (outage.remains_without.empty()) {
+  if (outage.ruled_out_faults.empty()) {
     absl::StrAppend(&text, DisturbanceText(run, outage));
   } else {
     absl::StrAppend(
         &text, "; the outage also occurs in a rerun without ",
-        ListText(outage.remains_without), "",
-        outage.open ? ""
-                    : AllowanceText(run.result.liveness, outage.time.length()));
+        ListText(outage.ruled_out_faults), "",
+        outage.lasted_to_end
+            ? ""
+            : RecoveryTimeHint(run.result.liveness, outage.time.length()));
   }
   const std::optional<bool>& control =
       run.result.liveness.served_without_faults;
@@ -204,7 +205,7 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
     return text +
            "; it does not carry this load in a rerun without faults either";
   }
-  if (control == true && outage.open) {
+  if (control == true && outage.lasted_to_end) {
     text +=
         "; the system serves a single client, and handles this load without "
         "faults";
@@ -218,20 +219,21 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   const LivenessFacts& facts = run.result.liveness;
   const UnreadyNode& first = *result.Get<UnreadyNode>();
   std::vector<NodeId> others;
-  for (const UnreadyNode& one : facts.unready) {
-    if (one.late == first.late && one.node != first.node &&
-        !absl::c_linear_search(others, one.node)) {
+  for (const UnreadyNode& one : facts.unready_nodes) {
+    if (one.became_ready_late == first.became_ready_late &&
+        one.node != first.node && !absl::c_linear_search(others, one.node)) {
       others.push_back(one.node);
     }
   }
   const std::string also =
       others.empty() ? "" : absl::StrCat(" (also ", NodeNames(others), ")");
-  if (first.late) {
+  if (first.became_ready_late) {
     return absl::StrCat(
         NodeName(first.node), also, " was ready only ",
         ShortDuration(first.waited),
         " after the faults were healed; the allowed recovery time is ",
-        ShortDuration(facts.recovery_time), AllowanceText(facts, first.waited));
+        ShortDuration(facts.recovery_time),
+        RecoveryTimeHint(facts, first.waited));
   }
   return absl::StrCat(
       first.node == kNoNode ? "the system" : NodeName(first.node), also, " ",
@@ -259,13 +261,13 @@ std::string UnservedRequestText(const JudgedRun& run,
         text, "; not required: ", WaivedText(run.scenario, *one.waived));
   }
   // Only the first line about a stream describes its outage.
-  for (const UnservedRequest& earlier : run.result.liveness.unserved) {
+  for (const UnservedRequest& earlier : run.result.liveness.unserved_requests) {
     if (IsSameRequest(earlier, one)) break;
     if (earlier.stream == one.stream && !earlier.waived) return text;
   }
   const auto& outages = run.result.liveness.outages;
   const auto lasts = [](const Outage& other) {
-    return other.open && !other.waiver;
+    return other.lasted_to_end && !other.waiver;
   };
   auto outage = absl::c_find_if(outages, [&](const Outage& other) {
     return lasts(other) && other.stream == one.stream;
@@ -278,11 +280,11 @@ std::string UnservedRequestText(const JudgedRun& run,
 std::string NodeLossText(const JudgedRun& run, const RuleResult& result) {
   const NodeLossFacts& loss = run.result.liveness.node_loss;
   const UnservedRequest& one = *result.Get<UnservedRequest>();
-  std::vector<NodeId> earlier = loss.required;
-  earlier.resize(loss.tolerated);
+  std::vector<NodeId> earlier = loss.nodes_to_tolerate;
+  earlier.resize(loss.tolerated_count);
   return absl::StrCat(
       "after the final reads, Wringer paused ",
-      NodeName(loss.required[loss.tolerated]), ", and no ",
+      NodeName(loss.nodes_to_tolerate[loss.tolerated_count]), ", and no ",
       NameOf(run, one.stream, true),
       one.key.empty() ? "" : absl::StrCat(" of \"", one.key, "\""),
       " succeeded within ", ShortDuration(one.waited),
@@ -297,31 +299,31 @@ std::string NodeLossText(const JudgedRun& run, const RuleResult& result) {
 }
 
 // Says which groups no longer answer, and why.
-std::string DeadText(const JudgedRun& run) {
+std::string DeadGroupsText(const JudgedRun& run) {
   const RunResult& result = run.result;
   std::map<std::uint32_t, const UnservedRequest*> dead;
-  for (const UnservedRequest& one : result.liveness.unserved) {
+  for (const UnservedRequest& one : result.liveness.unserved_requests) {
     if (ShowsPermanentOutage(one)) dead.emplace(one.stream.group, &one);
   }
   const auto what = [](const UnservedRequest& one) {
-    return one.stream.request == Request::kGet ? "read" : "write";
+    return one.stream.request == RequestKind::kGet ? "read" : "write";
   };
   const auto is_dead = [&dead](std::uint32_t group) {
     return dead.contains(0) || dead.contains(group);
   };
-  if (result.shards.empty() ||
-      absl::c_all_of(result.shards.back().map->Shards(),
+  if (result.shard_map_history.empty() ||
+      absl::c_all_of(result.shard_map_history.back().map->Shards(),
                      [&](const auto& shard) { return is_dead(shard.group); })) {
     const UnservedRequest& first = *dead.begin()->second;
     return absl::StrCat(what(first), "s no longer succeed: ",
                         WaivedText(run.scenario, *first.waived));
   }
-  const ShardMap& map = *result.shards.back().map;
+  const ShardMap& map = *result.shard_map_history.back().map;
   std::string text;
   for (const auto& [group, one] : dead) {
     std::vector<std::string> ranges;
     for (const ShardMap::Shard& shard : map.Shards()) {
-      if (shard.group == group) ranges.push_back(shard.keys);
+      if (shard.group == group) ranges.push_back(shard.range_description);
     }
     absl::StrAppend(&text, text.empty() ? "" : "; ", "group ", group,
                     " no longer serves ", what(*one), "s (",
@@ -348,16 +350,16 @@ std::string DeadText(const JudgedRun& run) {
 
 // ---- settling and background work ----
 
-std::string SettlingText(const RunResult& result) {
+std::string ConvergenceText(const RunResult& result) {
   if (result.converged_after) {
     return absl::StrCat(ShortDuration(*result.converged_after),
                         " after the load ended", FailedNodesSuffix(result));
   }
-  return absl::StrCat("not within ", ShortDuration(result.waited),
+  return absl::StrCat("not within ", ShortDuration(result.stuck_wait_time),
                       FailedNodesSuffix(result), ": ", result.stuck_on);
 }
 
-std::string WorkText(const JudgedRun& run, const RuleResult& result) {
+std::string UnfinishedWorkText(const JudgedRun& run, const RuleResult& result) {
   const LivenessFacts& facts = run.result.liveness;
   const BackgroundWork& work = *result.Get<BackgroundWork>();
   const std::string node = absl::StrCat(
@@ -378,9 +380,9 @@ std::string WorkText(const JudgedRun& run, const RuleResult& result) {
   return text + ", and no progress is being made";
 }
 
-std::string HeldText(const JudgedRun& run, Rule rule) {
+std::string RuleHeldText(const JudgedRun& run, Rule rule) {
   const LivenessFacts& facts = run.result.liveness;
-  if (rule == Rule::kSettles) return SettlingText(run.result);
+  if (rule == Rule::kSettles) return ConvergenceText(run.result);
   if (rule == Rule::kAvailable) {
     return absl::StrCat("no outage of ", ShortDuration(facts.recovery_time),
                         " while service was required");
@@ -393,7 +395,8 @@ std::string HeldText(const JudgedRun& run, Rule rule) {
     return "all operation types are back at their normal success rate";
   }
   if (rule == Rule::kNodeLoss)
-    return "serves without any one of " + NodeNames(facts.node_loss.required);
+    return "serves without any one of " +
+           NodeNames(facts.node_loss.nodes_to_tolerate);
   if (rule != Rule::kServes) return "";
   const bool faults =
       absl::c_any_of(run.result.ledger.entries(),
@@ -412,12 +415,12 @@ std::string UntestedText(const JudgedRun& run, Rule rule) {
   if (rule == Rule::kNodeLoss)
     return "not checked: not all nodes were in service";
   if (rule == Rule::kMetastable) {
-    return run.result.lost.empty()
+    return run.result.lost_nodes.empty()
                ? "success rate not measured: too few calls after the last fault"
                : "success rate not measured: some nodes failed permanently";
   }
   return absl::StrCat(
-      facts.clients_stopped < facts.recovery_time
+      facts.clients_stopped_at < facts.recovery_time
           ? "not checked: the load is shorter than the"
           : "not checked: service was never required for a full",
       " recovery time of ", ShortDuration(facts.recovery_time));
@@ -485,12 +488,12 @@ bool HasEvidence(const RuleResult& result) {
   return result.Get<std::monostate>() == nullptr;
 }
 
-bool IsWork(Rule rule) {
+bool IsBackgroundWorkRule(Rule rule) {
   return rule >= Rule::kLocksEnd && rule <= Rule::kRebuildEnds;
 }
 
 // The load and the final reads may both find a request unanswered.
-bool IsRepeated(const Verdict& verdict, const RuleResult& result) {
+bool IsDuplicateResult(const Verdict& verdict, const RuleResult& result) {
   for (const RuleResult& earlier : verdict.rules) {
     if (&earlier == &result) break;
     const UnservedRequest* const one = earlier.Get<UnservedRequest>();
@@ -520,7 +523,7 @@ bool IsReportedElsewhere(const JudgedRun& run, const RuleResult& result) {
       if (!run.result.liveness.start_failure.empty()) return false;
       return result.status == RuleStatus::kUntested ||
              ShowsPermanentOutage(*result.Get<UnservedRequest>()) ||
-             IsRepeated(verdict, result);
+             IsDuplicateResult(verdict, result);
     case Rule::kMetastable:
       if (any(Rule::kServes, RuleStatus::kViolated)) return true;
       break;
@@ -529,7 +532,8 @@ bool IsReportedElsewhere(const JudgedRun& run, const RuleResult& result) {
         return verdict.recovery != Recovery::kRecovered;
       }
       if (result.status == RuleStatus::kViolated && !result.waiver &&
-          result.Get<Outage>()->open && verdict.Shows(Info(Rule::kServes).id)) {
+          result.Get<Outage>()->lasted_to_end &&
+          verdict.HasViolation(Info(Rule::kServes).id)) {
         return true;
       }
       if (result.status == RuleStatus::kUntested &&
@@ -537,12 +541,13 @@ bool IsReportedElsewhere(const JudgedRun& run, const RuleResult& result) {
         return true;
       }
       break;
+    // The report lists all halts.
     case Rule::kNoHalt:
-      if (result.waiver) return true;  // the report lists all halts
+      if (result.waiver) return true;
       break;
     default:
       // The line about the dead group explains why its work does not end.
-      if (IsWork(result.rule) && result.waiver &&
+      if (IsBackgroundWorkRule(result.rule) && result.waiver &&
           !result.Get<BackgroundWork>()->waiver) {
         return true;
       }
@@ -556,8 +561,8 @@ bool IsReportedElsewhere(const JudgedRun& run, const RuleResult& result) {
 
 }  // namespace
 
-std::string WhyNoRecovery(const JudgedRun& run) {
-  const std::optional<Waived>& waived = run.result.stuck_waived;
+std::string WhyRecoveryNotRequired(const JudgedRun& run) {
+  const std::optional<DetailedWaiver>& waived = run.result.stuck_waiver;
   return waived ? WaivedText(run.scenario, *waived) : "";
 }
 
@@ -568,20 +573,22 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       return "no operation ever received a response";
     case Rule::kSurvives: {
       const std::string damage = DataLossFaultsText(facts);
-      return absl::StrCat(DeadText(run), damage.empty() ? "" : "; ", damage);
+      return absl::StrCat(DeadGroupsText(run), damage.empty() ? "" : "; ",
+                          damage);
     }
     case Rule::kSettles:
-      if (result.waiver) return "not required: " + WhyNoRecovery(run);
+      if (result.waiver) return "not required: " + WhyRecoveryNotRequired(run);
       if (result.status == RuleStatus::kUndecided) {
-        return absl::StrCat("still busy after ", ShortDuration(facts.waited),
-                            ": ", facts.stuck_on);
+        return absl::StrCat("still busy after ",
+                            ShortDuration(facts.stuck_wait_time), ": ",
+                            facts.stuck_on);
       }
-      return absl::StrCat(facts.stuck_on, ", ", ShortDuration(facts.waited),
-                          facts.lost.empty()
-                              ? " after all faults were healed"
-                              : " after the core nodes were healed");
+      return absl::StrCat(
+          facts.stuck_on, ", ", ShortDuration(facts.stuck_wait_time),
+          facts.lost_nodes.empty() ? " after all faults were healed"
+                                   : " after the core nodes were healed");
     case Rule::kSettlesInTime:
-      return absl::StrCat(SettlingText(facts), "   (limit ",
+      return absl::StrCat(ConvergenceText(facts), "   (limit ",
                           ShortDuration(*run.scenario.expect.converges), ")");
     case Rule::kNodesRecover:
     case Rule::kReadyInTime:
@@ -610,7 +617,7 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       const Halt& halt = *result.Get<Halt>();
       const std::string when =
           halt.at < 0 ? " before the load" : " at " + ShortDuration(halt.at);
-      if (halt.faulted) {
+      if (halt.crashed) {
         return absl::StrCat("a process crashed on ", NodeName(halt.node), when,
                             ": ", halt.Reason());
       }
@@ -625,7 +632,7 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
     case Rule::kNodeLoss:
       return NodeLossText(run, result);
     default:
-      return WorkText(run, result);
+      return UnfinishedWorkText(run, result);
   }
 }
 
@@ -634,7 +641,8 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   if (IsReportedElsewhere(run, result)) return std::nullopt;
   const reports::CheckLabels labels = LivenessLabels(result.rule);
   VerdictLine line{LineSign::kNeutral, labels.property, "", ""};
-  if (result.status == RuleStatus::kViolated) line.outcome = labels.violated;
+  if (result.status == RuleStatus::kViolated)
+    line.outcome = labels.violated_text;
   if (result.rule == Rule::kServes && result.status == RuleStatus::kViolated &&
       run.result.liveness.start_failure.empty()) {
     const NodeId node = result.Get<UnservedRequest>()->node;
@@ -642,17 +650,18 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   }
   if (result.status == RuleStatus::kHeld) {
     line.sign = LineSign::kHolds;
-    line.outcome = labels.held;
-    line.text = HeldText(run, result.rule);
+    line.outcome = labels.held_text;
+    line.text = RuleHeldText(run, result.rule);
     if (const Outage* const slow = result.Get<Outage>()) {
       line = {LineSign::kNeutral, labels.property, OutageText(run, *slow), ""};
       line.outcome = "slow, but not stuck";
     }
-    if (line.text.empty() && !IsWork(result.rule)) return std::nullopt;
+    if (line.text.empty() && !IsBackgroundWorkRule(result.rule))
+      return std::nullopt;
     return line;
   }
   if (result.status == RuleStatus::kUntested) {
-    if (IsWork(result.rule)) return std::nullopt;
+    if (IsBackgroundWorkRule(result.rule)) return std::nullopt;
     line.kind = VerdictLine::kNotChecked;
     if (!HasEvidence(result)) {
       line.text = UntestedText(run, result.rule);
@@ -661,13 +670,14 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
   }
   const bool stuck = result.rule == Rule::kSettles && !result.waiver &&
                      result.status == RuleStatus::kViolated;
-  line.text = stuck ? SettlingText(run.result) : LivenessSummary(run, result);
+  line.text =
+      stuck ? ConvergenceText(run.result) : LivenessSummary(run, result);
   if (result.status == RuleStatus::kUndecided) {
     line.sign = LineSign::kWarning;
-    line.word = "INCONCLUSIVE";
+    line.verdict_label = "INCONCLUSIVE";
   } else if (result.status == RuleStatus::kViolated && !result.waiver) {
     line.sign = LineSign::kViolated;
-    line.word = "LIVENESS";
+    line.verdict_label = "LIVENESS";
   } else if (result.status == RuleStatus::kViolated) {
     // A system that stays down is never left to a list of labels.
     if (result.rule != Rule::kSurvives && result.rule != Rule::kSettles)
@@ -686,7 +696,8 @@ std::string WhyNotRecovered(const JudgedRun& run) {
         result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
         result.rule == Rule::kNodesRecover || result.rule == Rule::kMetastable;
     const Outage* const outage = result.Get<Outage>();
-    if ((of_phase || (outage != nullptr && outage->stuck() && outage->open)) &&
+    if ((of_phase ||
+         (outage != nullptr && outage->stuck() && outage->lasted_to_end)) &&
         result.status != RuleStatus::kHeld && HasEvidence(result)) {
       return LivenessSummary(run, result);
     }
@@ -708,34 +719,34 @@ void AddOmittedChecks(const JudgedRun& run, std::vector<VerdictLine>* lines) {
     add("causes of permitted outages");
 }
 
-void AddFinalReads(const JudgedRun& run, std::vector<VerdictLine>* lines) {
+void AddFinalReadsLine(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   const FinalReadFacts& reads = run.result.liveness.final_reads;
   if (reads.status == FinalReadFacts::Status::kUnsupported &&
-      run.result.end == RunEnd::kCompleted &&
+      run.result.end_reason == RunEnd::kCompleted &&
       run.result.metrics.operations.called > 0 &&
       !run.result.history.final_state().recorded) {
     lines->push_back({LineSign::kNeutral, "final reads",
                       "not checked: these clients choose their own operations",
                       "", VerdictLine::kNotChecked});
   }
-  if (reads.read_from.empty() && reads.refusing.empty()) return;
+  if (reads.read_from.empty() && reads.refusing_nodes.empty()) return;
   std::vector<std::string> parts;
   if (!reads.read_from.empty()) {
     parts.push_back("every key read from " + NodeNames(reads.read_from));
   }
-  if (!reads.redirecting.empty()) {
-    parts.push_back(NodeNames(reads.redirecting) +
+  if (!reads.redirecting_nodes.empty()) {
+    parts.push_back(NodeNames(reads.redirecting_nodes) +
                     " only redirected the client");
   }
-  if (!reads.refusing.empty()) {
-    parts.push_back("could not read from " + NodeNames(reads.refusing));
-    if (!reads.refusals.empty()) {
-      absl::StrAppend(&parts.back(), " (", absl::StrJoin(reads.refusals, "; "),
-                      ")");
+  if (!reads.refusing_nodes.empty()) {
+    parts.push_back("could not read from " + NodeNames(reads.refusing_nodes));
+    if (!reads.refusal_errors.empty()) {
+      absl::StrAppend(&parts.back(), " (",
+                      absl::StrJoin(reads.refusal_errors, "; "), ")");
     }
   }
   lines->push_back(
-      {reads.refusing.empty() ? LineSign::kHolds : LineSign::kNeutral,
+      {reads.refusing_nodes.empty() ? LineSign::kHolds : LineSign::kNeutral,
        "final reads", absl::StrJoin(parts, "; "), ""});
 }
 

@@ -18,13 +18,13 @@ std::optional<reports::VerdictLine> LivenessLine(const JudgedRun& run,
 std::string LivenessSummary(const JudgedRun& run, const RuleResult& result);
 
 // Why a stuck cluster need not recover; empty if it is not stuck, or must.
-std::string WhyNoRecovery(const JudgedRun& run);
+std::string WhyRecoveryNotRequired(const JudgedRun& run);
 // Why the liveness phase did not end with Recovery::kRecovered; else empty.
 std::string WhyNotRecovered(const JudgedRun& run);
 
 // Says which nodes the final reads covered, or that there were none.
-void AddFinalReads(const JudgedRun& run,
-                   std::vector<reports::VerdictLine>* lines);
+void AddFinalReadsLine(const JudgedRun& run,
+                       std::vector<reports::VerdictLine>* lines);
 
 // Adds what a short ending leaves out, unless a rule's own line says so.
 void AddOmittedChecks(const JudgedRun& run,

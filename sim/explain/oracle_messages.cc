@@ -6,12 +6,12 @@
 
 namespace wringer::sim {
 
-std::string FindingText(const Finding& finding) {
+std::string FindingText(const OracleViolation& finding) {
   if (finding.node == kNoNode) return finding.text;
   return absl::StrCat(NodeName(finding.node), " ", finding.text);
 }
 
-std::string TimestampedFindingText(const Finding& finding) {
+std::string TimestampedFindingText(const OracleViolation& finding) {
   return absl::StrCat(finding.at < 0
                           ? "before the load"
                           : "at " + reports::ShortDuration(finding.at),

@@ -11,10 +11,10 @@
 namespace wringer::sim {
 
 // "n2 is leader in term 1, in which n1 was already leader".
-std::string FindingText(const Finding& finding);
+std::string FindingText(const OracleViolation& finding);
 
 // "at 183 ms, n2 is leader in term 1, in which n1 was already leader".
-std::string TimestampedFindingText(const Finding& finding);
+std::string TimestampedFindingText(const OracleViolation& finding);
 
 }  // namespace wringer::sim
 

@@ -32,8 +32,8 @@ constexpr std::size_t kMaxOutages = 60;
 ReportOutage ReportOutageOf(const Streams& streams,
                             const reports::StreamAvailability& stream,
                             const Interval& time) {
-  return {stream.reads, streams.NameOf(stream), time.from_ns, time.to_ns,
-          time.length() > stream.service.outage_threshold()};
+  return {stream.is_read_stream, streams.NameOf(stream), time.from_ns,
+          time.to_ns, time.length() > stream.service.outage_threshold()};
 }
 
 bool Overlap(const ReportOutage& a, const ReportOutage& b) {
@@ -130,19 +130,20 @@ bool StopsOneReplicaOnPurpose(const Ledger& ledger) {
 }
 
 // Ok unless one missing node stops the reads, or the writes.
-settings::InputError NeededNodes(const Scenario& scenario, bool reads) {
+settings::InputError FindSinglePointOfFailure(const Scenario& scenario,
+                                              bool reads) {
   return SystemOf(scenario).SinglePointOfFailure(scenario, reads);
 }
 
 // "at least " if clients did not see all of the longest outage; otherwise "".
-Slice LowerBoundOf(const RunResult& result, bool reads) {
+Slice LowerBoundPrefix(const RunResult& result, bool reads) {
   const Streams load(result);
   const LongestOutage longest = *LongestOutageOf(result, load, reads);
   const Nanos seen_until =
-      std::max(load.end(), result.liveness.clients_stopped);
+      std::max(load.end(), result.liveness.clients_stopped_at);
   const Nanos margin = load.all()[longest.stream].service.outage_threshold();
   return longest.time.to_ns >= seen_until ||
-                 longest.blocked > longest.time.length() + margin
+                 longest.longest_blocked_time > longest.time.length() + margin
              ? "at least "
              : "";
 }
@@ -152,11 +153,11 @@ void AddLongestOutage(const RunResult& result, reports::RunReport* report) {
   const ReportOutage* first = nullptr;
   for (const auto* const longest :
        {&report->longest_write_outage, &report->longest_read_outage}) {
-    if (!*longest || !(*longest)->unusual) continue;
+    if (!*longest || !(*longest)->is_unusually_long) continue;
     const ReportOutage& outage = **longest;
     if (outage.length_ns() >= kLongOutage) line.sign = LineSign::kWarning;
     absl::StrAppend(&line.text, first == nullptr ? "" : "; ",
-                    LowerBoundOf(result, outage.reads));
+                    LowerBoundPrefix(result, outage.is_read_outage));
     if (first == nullptr) {
       first = &outage;
       line.text += reports::OutageText(outage);
@@ -167,7 +168,7 @@ void AddLongestOutage(const RunResult& result, reports::RunReport* report) {
       line.text += reports::OutageText(outage);
     }
   }
-  if (first != nullptr) report->lines.push_back(std::move(line));
+  if (first != nullptr) report->verdict_lines.push_back(std::move(line));
 }
 
 }  // namespace
@@ -182,14 +183,14 @@ void FillOutages(const RunResult& result, reports::RunReport* report) {
         ReportOutageOf(load, load.all()[longest->stream], longest->time);
     (reads ? report->longest_read_outage : report->longest_write_outage) =
         outage;
-    if (outage.unusual) all.push_back(outage);
+    if (outage.is_unusually_long) all.push_back(outage);
   }
   if (all.empty()) return;
   for (const reports::StreamAvailability& stream : load.all()) {
     for (const Interval& time : stream.service.outages()) {
       // The end of the load says nothing about its length.
       if (time.to_ns < load.end() ||
-          result.liveness.clients_stopped <= load.end())
+          result.liveness.clients_stopped_at <= load.end())
         all.push_back(ReportOutageOf(load, stream, time));
     }
   }
@@ -197,7 +198,8 @@ void FillOutages(const RunResult& result, reports::RunReport* report) {
   std::vector<ReportOutage>& kept = report->outages;
   for (const ReportOutage& outage : all) {
     const auto overlaps = [&outage](const ReportOutage& other) {
-      return other.reads == outage.reads && Overlap(other, outage);
+      return other.is_read_outage == outage.is_read_outage &&
+             Overlap(other, outage);
     };
     if (kept.size() < kMaxOutages && absl::c_none_of(kept, overlaps))
       kept.push_back(outage);
@@ -208,14 +210,14 @@ void FillOutages(const RunResult& result, reports::RunReport* report) {
 void AddOutageLines(const JudgedRun& run, reports::RunReport* report) {
   AddLongestOutage(run.result, report);
   // The explanation of an outage has these facts already.
-  const Violation* const principal = run.verdict.principal();
+  const Violation* const principal = run.verdict.principal_violation();
   const auto kind = principal && UnservedTimeOf(run.result, *principal)
                         ? VerdictLine::kDetail
                         : VerdictLine::kPlain;
   if (const Errors errors(run, {-kNever, kNever},
                           run.scenario.workload.clients);
       errors.any()) {
-    report->lines.push_back(
+    report->verdict_lines.push_back(
         {errors.most() ? LineSign::kWarning : LineSign::kNeutral,
          "refused or timed out",
          absl::StrCat(errors.ShareText(), ": ", errors.ListText()), "", kind});
@@ -224,17 +226,18 @@ void AddOutageLines(const JudgedRun& run, reports::RunReport* report) {
   for (const bool reads : {true, false}) {
     const auto& outage =
         reads ? report->longest_read_outage : report->longest_write_outage;
-    const bool met = outage && outage->unusual &&
+    const bool met = outage && outage->is_unusually_long &&
                      LacksOneReplica(ledger, {outage->from_ns, outage->to_ns});
-    const settings::InputError why = NeededNodes(run.scenario, reads);
+    const settings::InputError why =
+        FindSinglePointOfFailure(run.scenario, reads);
     if (why.ok() || !(met || StopsOneReplicaOnPurpose(ledger))) continue;
     const bool is_long = outage && outage->length_ns() >= kLongOutage;
-    report->lines.push_back(
+    report->verdict_lines.push_back(
         {LineSign::kNeutral,
          reads ? "reads need every node" : "writes need every node",
          why.message, "", principal && !is_long ? VerdictLine::kDetail : kind});
-    report->lines.push_back({LineSign::kNeutral, "alternative", why.help, "",
-                             VerdictLine::kDetail});
+    report->verdict_lines.push_back({LineSign::kNeutral, "alternative",
+                                     why.help, "", VerdictLine::kDetail});
   }
 }
 
@@ -265,13 +268,14 @@ std::string OutageFacts(const JudgedRun& run, const Interval& time) {
   }
   const Streams streams(
       run.result,
-      std::max(run.result.load_ended, run.result.liveness.clients_stopped));
+      std::max(run.result.load_ended, run.result.liveness.clients_stopped_at));
   const auto lacked_replica = [&](const Interval& outage) {
     return outage.from_ns < time.to_ns && time.from_ns < outage.to_ns &&
            LacksOneReplica(run.result.ledger, outage);
   };
   for (const reports::StreamAvailability& stream : streams.all()) {
-    const settings::InputError why = NeededNodes(run.scenario, stream.reads);
+    const settings::InputError why =
+        FindSinglePointOfFailure(run.scenario, stream.is_read_stream);
     if (why.ok() || absl::c_none_of(stream.service.outages(), lacked_replica))
       continue;
     const std::string sentence =

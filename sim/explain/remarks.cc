@@ -16,7 +16,7 @@ namespace {
 using reports::LineSign;
 using Lines = std::vector<reports::VerdictLine>;
 
-bool Shows(const reports::CheckResult& check, const std::string& id) {
+bool ShowsViolation(const reports::CheckResult& check, const std::string& id) {
   if (check.status != reports::CheckStatus::kViolated) return false;
   if (check.findings.empty()) return ViolationIdOf(check) == id;
   return absl::c_any_of(check.findings, [&id](const reports::Finding& finding) {
@@ -39,15 +39,16 @@ void AddIdleFaultsRemark(const JudgedRun& run, Lines* lines) {
   if (run.verdict.Find(Rule::kBugsAreReached) != nullptr) return;
   for (const auto& [mutant, reached] : run.result.mutants) {
     if (reached > 0) continue;
-    AddRemarkLine(LineSign::kWarning, "planted", UnreachedText(mutant), lines);
+    AddRemarkLine(LineSign::kWarning, "planted", UnreachedMutantText(mutant),
+                  lines);
   }
 }
 
 // A halt that fails the run has its own line.
 void AddHaltRemarks(const JudgedRun& run, Lines* lines) {
   constexpr std::size_t kMaxShown = 3;
-  const bool violated = run.verdict.Shows(Info(Rule::kNoHalt).id) ||
-                        run.verdict.Shows(Info(Rule::kSanitizer).id);
+  const bool violated = run.verdict.HasViolation(Info(Rule::kNoHalt).id) ||
+                        run.verdict.HasViolation(Info(Rule::kSanitizer).id);
   StringSet told;
   for (const Halt& halt : run.result.halts) {
     std::string text = absl::StrCat(NodeName(halt.node), ": ", halt.Reason());
@@ -76,7 +77,7 @@ void AddShortPreloadRemark(const JudgedRun& run, Lines* lines) {
 
 }  // namespace
 
-std::string UnreachedText(Mutant mutant) {
+std::string UnreachedMutantText(Mutant mutant) {
   return absl::StrCat(Info(mutant).name,
                       " was never reached: this run does not test it");
 }
@@ -84,8 +85,11 @@ std::string UnreachedText(Mutant mutant) {
 std::string RegressionRemark(const JudgedRun& run) {
   if (!run.scenario.regression) return "";
   const std::string& id = run.scenario.regression->violation;
-  const auto shows = [&id](const auto& check) { return Shows(check, id); };
-  if (absl::c_none_of(run.verdict.checks, shows) || run.verdict.Shows(id)) {
+  const auto shows = [&id](const auto& check) {
+    return ShowsViolation(check, id);
+  };
+  if (absl::c_none_of(run.verdict.checks, shows) ||
+      run.verdict.HasViolation(id)) {
     return "";
   }
   return absl::StrCat(id,

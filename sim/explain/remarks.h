@@ -18,7 +18,7 @@ void AddRemarks(const JudgedRun& run, std::vector<reports::VerdictLine>* lines);
 // allows it. That does not fail the run, so the user must be told.
 std::string RegressionRemark(const JudgedRun& run);
 
-std::string UnreachedText(Mutant mutant);
+std::string UnreachedMutantText(Mutant mutant);
 
 }  // namespace wringer::sim
 

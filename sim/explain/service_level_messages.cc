@@ -25,12 +25,12 @@ std::string Percent(std::uint32_t per_million) {
 
 // Returns " outside faults (2 s of 8 s checked)"; empty if nothing is left out.
 // Times between faults that are shorter than `window` are not judged.
-std::string JudgedText(bool outside_faults, const RunResult& result,
-                       Nanos window = 0) {
+std::string CheckedTimeText(bool outside_faults, const RunResult& result,
+                            Nanos window = 0) {
   if (!outside_faults) return "";
   Nanos judged = 0;
   for (const reports::Interval& time : FaultFreeIntervals(
-           reports::FaultTimes(result.history), result.load_ended)) {
+           reports::FaultIntervals(result.history), result.load_ended)) {
     if (time.length() >= std::min(window, result.load_ended))
       judged += time.length();
   }
@@ -45,8 +45,9 @@ std::string JudgedText(bool outside_faults, const RunResult& result,
 // a limit; else "".
 std::string SlowStreamText(const LatencySpec& spec, const RunResult& result,
                            const Streams& streams) {
-  const auto without = spec.outside_faults ? reports::FaultTimes(result.history)
-                                           : std::vector<reports::Interval>{};
+  const auto without = spec.outside_faults
+                           ? reports::FaultIntervals(result.history)
+                           : std::vector<reports::Interval>{};
   for (const reports::StreamAvailability& stream : streams.all()) {
     std::vector<Nanos> times;
     for (const StreamCall& call : CallsOf(result, streams, stream)) {
@@ -70,12 +71,13 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
   const AvailabilitySpec& spec = run.scenario.expect.availability;
   const ServiceLevel& level = run.verdict.service_level;
   const Streams streams(run.result);
-  const reports::StreamAvailability& stream = streams.all()[level.stream];
-  const std::string share = Percent(level.window.available);
+  const reports::StreamAvailability& stream = streams.all()[level.worst_stream];
+  const std::string share = Percent(level.worst_window.availability_ppm);
   const std::string minimum = Percent(static_cast<std::uint32_t>(*spec.min));
   const std::string when = absl::StrCat(
       spec.window ? " in the worst " + ShortDuration(*spec.window) : "",
-      JudgedText(spec.outside_faults, run.result, spec.window.value_or(0)));
+      CheckedTimeText(spec.outside_faults, run.result,
+                      spec.window.value_or(0)));
   if (held) {
     return absl::StrCat(share, " of ", streams.NameOf(stream), when,
                         "   (minimum ", minimum, ")");
@@ -84,7 +86,8 @@ std::string AvailabilityText(const JudgedRun& run, bool held) {
       absl::StrCat("availability of ", streams.NameOf(stream), " was ", share,
                    when, ", below the minimum of ", minimum);
   if (!spec.window) return text;
-  return absl::StrCat(text, "; worst at ", ShortDuration(level.window.from_ns));
+  return absl::StrCat(text, "; worst at ",
+                      ShortDuration(level.worst_window.from_ns));
 }
 
 std::string OutageLimitText(const JudgedRun& run, bool reads, bool held) {
@@ -112,8 +115,8 @@ std::string ThroughputText(const JudgedRun& run, bool held) {
       held ? "" : "throughput was ",
       reports::CountText(level.throughput.per_second), "/s in the worst ",
       ShortDuration(spec.window),
-      JudgedText(spec.outside_faults, run.result, spec.window),
-      level.until_first_client ? " until the first client finished" : "",
+      CheckedTimeText(spec.outside_faults, run.result, spec.window),
+      level.until_first_client_done ? " until the first client finished" : "",
       held ? "   (minimum " : ", below the minimum of ",
       reports::CountText(*spec.min), held ? "/s)" : "/s");
   if (held) return text;
@@ -152,9 +155,9 @@ std::string LatencyText(const JudgedRun& run) {
   };
   add("p50", level.p50, spec.p50);
   add("p99", level.p99, spec.p99);
-  add("max", level.max, spec.max);
-  text += JudgedText(spec.outside_faults, run.result);
-  if (level.missed) return text;
+  add("max", level.max_latency, spec.max);
+  text += CheckedTimeText(spec.outside_faults, run.result);
+  if (level.latency_above_limit) return text;
   text += SlowStreamText(spec, run.result, Streams(run.result));
   if (level.excluded_calls.calls == 0) return text;
   return absl::StrCat(
@@ -167,22 +170,23 @@ std::string LagText(const JudgedRun& run) {
   const char* unit = TraitsOf(run.scenario).has_log ? " log entries" : " keys";
   const std::string limit =
       absl::StrCat(reports::CountText(*spec.max), unit, " behind");
-  const std::string judged = JudgedText(spec.outside_faults, run.result);
+  const std::string judged = CheckedTimeText(spec.outside_faults, run.result);
   const Nanos length = worst_lag.time.length();
   if (length == 0) return absl::StrCat("never more than ", limit, judged);
   return absl::StrCat(NodeName(worst_lag.node), " was more than ", limit,
                       " for ", length == 1 ? "a moment" : ShortDuration(length),
                       " starting at ", ShortDuration(worst_lag.time.from_ns),
-                      worst_lag.breaks ? " with short breaks" : "", ", up to ",
-                      reports::CountText(worst_lag.greatest), judged,
+                      worst_lag.dipped_below_limit ? " with short breaks" : "",
+                      ", up to ", reports::CountText(worst_lag.max_lag), judged,
                       "   (limit ", ShortDuration(spec.catch_up), ")");
 }
 
 std::string SpaceText(const JudgedRun& run, bool held) {
   const ServiceLevel& level = run.verdict.service_level;
-  const std::string node =
-      level.fullest == kNoNode ? "each node" : NodeName(level.fullest);
-  const std::string share = Percent(level.free_share);
+  const std::string node = level.fullest_node == kNoNode
+                               ? "each node"
+                               : NodeName(level.fullest_node);
+  const std::string share = Percent(level.free_space_ppm);
   const std::string minimum =
       Percent(static_cast<std::uint32_t>(*run.scenario.expect.disk_free));
   return held ? absl::StrCat("at least ", share, " free disk space on ", node,
@@ -241,7 +245,7 @@ std::string UnmeasuredText(const JudgedRun& run, Rule rule) {
                             : "the load is not longer than catch_up";
     case UnmeasuredReason::kNothingWritten:
       return "nothing was written";
-    case UnmeasuredReason::kInterrupted:
+    case UnmeasuredReason::kLagSplitByFaults:
       break;
   }
   return absl::StrCat(NodeName(level.worst_lag.node), " stayed behind for ",
@@ -255,7 +259,7 @@ reports::VerdictLine ServiceLevelLine(const JudgedRun& run,
                                       const RuleResult& result) {
   if (result.rule == Rule::kFaultsAreSeen) {
     const LedgerEntry& fault = *result.Get<LedgerEntry>();
-    const reports::Interval& calls = run.verdict.service_level.calls;
+    const reports::Interval& calls = run.verdict.service_level.call_interval;
     return {
         LineSign::kWarning, "faults",
         fault.fired_at >= calls.to_ns

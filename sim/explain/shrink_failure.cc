@@ -23,8 +23,8 @@ constexpr std::uint64_t kNoLimit = std::uint64_t{1} << 62;
 // program kills the worker, the job runs once more.
 JobResult RunInWorker(const Scenario& scenario,
                       const std::function<std::string()>& job,
-                      const WorkerPool::Tick& tick) {
-  WorkerPool pool({.workers = 1, .job_real_ns = scenario.run.limits.wall},
+                      const WorkerPool::TickCallback& tick) {
+  WorkerPool pool({.workers = 1, .job_timeout_ns = scenario.run.limits.wall},
                   [&](std::uint64_t) { return job(); });
   JobResult result;
   int given = 0;
@@ -64,10 +64,12 @@ ShrinkError NothingToShrink(const FinishedRun& run) {
 FailureShrinker::FailureShrinker(Scenario scenario, std::string subject,
                                  RerunOptions options)
     : scenario_(std::move(scenario)),
-      subject_(std::move(subject)),
+      scenario_path_(std::move(subject)),
       options_(std::move(options)) {}
 
-void FailureShrinker::Resume() { reruns_->SetBudget({.min_runs = kNoLimit}); }
+void FailureShrinker::RemoveRerunBudget() {
+  trial_runner_->SetBudget({.min_runs = kNoLimit});
+}
 
 std::optional<ShrinkError> FailureShrinker::FindFailure() {
   const JobResult answer = RunInWorker(
@@ -77,10 +79,10 @@ std::optional<ShrinkError> FailureShrinker::FindFailure() {
   if (KilledFromOutside(answer))
     return ShrinkError{
         kToolFailed, "the worker was killed externally twice (out of memory?)"};
-  const bool died = answer.fate != JobOutcome::kCompleted;
+  const bool died = answer.outcome != JobOutcome::kCompleted;
   if (!died && !answer.output.empty())
     return ShrinkError{kUsage, answer.output, "change the scenario's design"};
-  if (died && answer.fate != JobOutcome::kCrashed) {
+  if (died && answer.outcome != JobOutcome::kCrashed) {
     return ShrinkError{
         kUsage,
         absl::StrCat(SignatureOf(answer).rule,
@@ -102,12 +104,13 @@ std::optional<ShrinkError> FailureShrinker::FindFailure() {
   if (died) summary_ = WorkerFailureText(answer);
   const std::optional<CapsuleSpec>& capsule = scenario_.capsule;
   if (!died) target.signature = SignatureToSave(run->judged());
-  from_ = capsule && capsule->shrunk_from ? *capsule->shrunk_from
-                                          : ShrunkFromOf(run->result, false);
-  starts_ = ShrinkCandidatesOf(scenario_, run->result, target);
-  reruns_ =
+  shrunk_from_ = capsule && capsule->shrunk_from
+                     ? *capsule->shrunk_from
+                     : MakeShrunkFrom(run->result, false);
+  start_candidates_ = ShrinkCandidatesOf(scenario_, run->result, target);
+  trial_runner_ =
       std::make_unique<TrialRunner>(scenario_, std::move(target), options_);
-  Resume();
+  RemoveRerunBudget();
   return std::nullopt;
 }
 
@@ -118,7 +121,7 @@ std::uint64_t FailureShrinker::CountEventsBeforeCrash() const {
     return RunInWorker(
                limited, [&] { return RunForErrors(limited); },
                [] { return true; })
-               .fate != JobOutcome::kCompleted;
+               .outcome != JobOutcome::kCompleted;
   };
   std::uint64_t survived = 1;
   std::uint64_t deadly = 1024;
@@ -136,10 +139,11 @@ std::uint64_t FailureShrinker::CountEventsBeforeCrash() const {
 std::optional<ShrinkError> FailureShrinker::Shrink(
     Shrinker::Listener listener) {
   shrinker_ = std::make_unique<Shrinker>(
-      reruns_.get(), ShrinkOptionsFor(reruns_->target()), std::move(listener));
-  shrunk_ = shrinker_->RunFirst(starts_);
+      trial_runner_.get(), ShrinkOptionsFor(trial_runner_->target()),
+      std::move(listener));
+  shrunk_ = shrinker_->RunFirstFailing(start_candidates_);
   if (shrunk_.reproduced) return std::nullopt;
-  if (reruns_->stopped())
+  if (trial_runner_->stopped())
     return ShrinkError{kInconclusive,
                        "the time ran out before the failure was seen again",
                        "increase --for"};
@@ -149,9 +153,9 @@ std::optional<ShrinkError> FailureShrinker::Shrink(
                    " replay --twice` to check that the run is deterministic")};
 }
 
-ShrinkStory FailureShrinker::story() const {
-  return {shrunk_,         tolerance_,     reruns_->target(),
-          trial_,          summary_,       subject_,
+ShrinkReport FailureShrinker::story() const {
+  return {shrunk_,         tolerance_,     trial_runner_->target(),
+          trial_,          summary_,       scenario_path_,
           *scenario_.seed, what_happened_, other_violations_};
 }
 
@@ -168,9 +172,9 @@ Verdict FailureShrinker::FindOtherViolations() {
   return judge();
 }
 
-std::vector<Slice> FailureShrinker::Examine(bool probe) {
-  Resume();
-  if (probe) tolerance_ = ProbeTolerance(shrunk_.scenario, reruns_.get());
+std::vector<Slice> FailureShrinker::AnalyzeShrunkRun(bool probe) {
+  RemoveRerunBudget();
+  if (probe) tolerance_ = ProbeTolerance(shrunk_.scenario, trial_runner_.get());
   if (signature().rule == kEngineCrash) {
     what_happened_ =
         absl::StrCat("The engine stops with an error:\n  ", summary_, "\n");
@@ -181,12 +185,12 @@ std::vector<Slice> FailureShrinker::Examine(bool probe) {
   if (!run.ok()) return {};
   run_ = *std::move(run);
   MakePrincipal(signature(), &run_->verdict);
-  trial_ = TrialOf(run_->judged(), reruns_->target());
+  trial_ = TrialOf(run_->judged(), trial_runner_->target());
   digest_ = reports::DigestText(run_->result.digest);
-  summary_ =
-      BriefReportOf({run_->scenario, run_->result, run_->verdict, subject_, ""})
-          .headline;
-  const Violation* const violation = run_->verdict.principal();
+  summary_ = BriefReportOf({run_->scenario, run_->result, run_->verdict,
+                            scenario_path_, ""})
+                 .headline;
+  const Violation* const violation = run_->verdict.principal_violation();
   if (violation != nullptr && violation->anomaly() != nullptr) {
     what_happened_ =
         reports::StoryText(run_->result.history, *violation->anomaly(),
@@ -202,18 +206,19 @@ std::vector<Slice> FailureShrinker::Examine(bool probe) {
     expect.staleness.reset();
     FindOtherViolations();
   }
-  std::vector<Slice> dropped = StatedKeys(scenario_.expect);
-  for (const Slice key : StatedKeys(expect)) std::erase(dropped, key);
+  std::vector<Slice> dropped = NonDefaultExpectKeys(scenario_.expect);
+  for (const Slice key : NonDefaultExpectKeys(expect)) std::erase(dropped, key);
   return dropped;
 }
 
-std::optional<ShrinkError> FailureShrinker::Verify(const std::string& path) {
+std::optional<ShrinkError> FailureShrinker::VerifyRegressionFile(
+    const std::string& path) {
   const auto refuse = [](ExitCode code, const std::string& why) {
     return ShrinkError{code, "the saved file " + why,
                        "keep the original scenario and its seed; if the time "
                        "ran out, increase --for"};
   };
-  const auto [saved, diagnostics] = Load(path, {});
+  const auto [saved, diagnostics] = LoadScenarioFile(path, {});
   if (!saved)
     return refuse(kInconclusive, "cannot be loaded: " + diagnostics[0].message);
   const std::string& rule = signature().rule;
@@ -221,7 +226,8 @@ std::optional<ShrinkError> FailureShrinker::Verify(const std::string& path) {
     const JobResult job = RunInWorker(
         *saved, [&file = *saved] { return RunForErrors(file); },
         [] { return true; });
-    if (job.fate != JobOutcome::kCompleted && SignatureOf(job) == signature())
+    if (job.outcome != JobOutcome::kCompleted &&
+        SignatureOf(job) == signature())
       return std::nullopt;
     return refuse(kNotDeterministic, "does not show the crash");
   }
@@ -244,12 +250,13 @@ std::optional<ShrinkError> FailureShrinker::Verify(const std::string& path) {
 
 absl::Status FailureShrinker::UpdateFinding(FindingLocation place) {
   const std::optional<CapsuleSpec>& capsule = scenario_.capsule;
-  if (!run_ || run_->verdict.failing() == nullptr || !capsule ||
+  if (!run_ || run_->verdict.failing_violation() == nullptr || !capsule ||
       capsule->signature != signature())
     return absl::OkStatus();
   place.origin = *capsule;
-  from_.complete = shrunk_.complete;
-  return ReplaceFinding(*run_, from_, place, reruns_.get()).status();
+  shrunk_from_.complete = shrunk_.complete;
+  return ReplaceFinding(*run_, shrunk_from_, place, trial_runner_.get())
+      .status();
 }
 
 }  // namespace wringer::sim

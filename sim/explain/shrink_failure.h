@@ -29,24 +29,28 @@ class FailureShrinker {
 
   // Runs the scenario, at first in a worker, to find what is to be shrunk.
   std::optional<ShrinkError> FindFailure();
-  const Signature& signature() const { return reruns_->target().signature; }
+  const Signature& signature() const {
+    return trial_runner_->target().signature;
+  }
   // The smallest scenario so far.
   const Scenario& best() const {
-    return shrinker_ ? shrinker_->best() : starts_.front();
+    return shrinker_ ? shrinker_->best() : start_candidates_.front();
   }
-  std::uint64_t runs() const { return reruns_ ? reruns_->runs() : 0; }
+  std::uint64_t runs() const {
+    return trial_runner_ ? trial_runner_->runs() : 0;
+  }
 
   std::optional<ShrinkError> Shrink(Shrinker::Listener listener);
   // True if the failure needs operations that are drawn, and not listed.
-  bool lost_script() const { return shrunk_.start > 0; }
+  bool needs_random_operations() const { return shrunk_.candidate_index > 0; }
 
   // Runs the result, and adapts its expectations to it. `probe`: also tests
   // which times and values matter. Returns the keys of [expect] that it has
   // dropped.
-  std::vector<Slice> Examine(bool probe);
-  ShrinkStory story() const;
+  std::vector<Slice> AnalyzeShrunkRun(bool probe);
+  ShrinkReport story() const;
   // Loads and runs the file that has RegressionToml(story()).
-  std::optional<ShrinkError> Verify(const std::string& path);
+  std::optional<ShrinkError> VerifyRegressionFile(const std::string& path);
   // If the scenario is the capsule of `place`, makes the result its saved run.
   absl::Status UpdateFinding(FindingLocation place);
 
@@ -57,20 +61,20 @@ class FailureShrinker {
   // Sets `other_violations_`. Returns the verdict that the written file will
   // get.
   Verdict FindOtherViolations();
-  void Resume();
+  void RemoveRerunBudget();
 
   Scenario scenario_;
-  const std::string subject_;
+  const std::string scenario_path_;
   const RerunOptions options_;
-  ShrunkFrom from_;
-  std::vector<Scenario> starts_;
-  std::unique_ptr<TrialRunner> reruns_;
+  ShrunkFrom shrunk_from_;
+  std::vector<Scenario> start_candidates_;
+  std::unique_ptr<TrialRunner> trial_runner_;
   std::unique_ptr<Shrinker> shrinker_;
   ShrinkResult shrunk_;
   Tolerance tolerance_;
   Trial trial_;
-  std::optional<FinishedRun>
-      run_;  // of the result; unset if the engine crashes
+  // Of the result; unset if the engine crashes.
+  std::optional<FinishedRun> run_;
   std::string summary_;
   std::string what_happened_;
   std::string digest_;

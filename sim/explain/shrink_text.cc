@@ -53,7 +53,7 @@ std::string OperationText(const ScriptedOp& op) {
   return absl::StrCat(verb, " k", op.key);
 }
 
-std::string VictimText(const FaultSpec& fault) {
+std::string FaultTargetsText(const FaultSpec& fault) {
   std::vector<std::string> names;
   const auto add = [&](const std::vector<Target>& targets, const char* before) {
     for (const Target& target : targets) {
@@ -77,7 +77,7 @@ std::string VictimText(const FaultSpec& fault) {
 // `load_left` is the rest of the load when the fault begins.
 std::string FaultText(const FaultSpec& fault, Nanos load_left) {
   std::string text =
-      absl::StrCat(settings::NameOf(fault.kind), " ", VictimText(fault));
+      absl::StrCat(settings::NameOf(fault.kind), " ", FaultTargetsText(fault));
   if (fault.duration && fault.duration->high > load_left) {
     text += " until the load ends";
   } else if (fault.duration) {
@@ -86,7 +86,7 @@ std::string FaultText(const FaultSpec& fault, Nanos load_left) {
   return text;
 }
 
-std::vector<StoryRow> RowsOf(const ShrinkStory& story) {
+std::vector<StoryRow> RowsOf(const ShrinkReport& story) {
   std::vector<StoryRow> rows;
   const Scenario& s = story.shrunk.scenario;
   const Tolerance& t = story.tolerance;
@@ -94,10 +94,10 @@ std::vector<StoryRow> RowsOf(const ShrinkStory& story) {
     const ScriptedOp& op = s.workload.script[i];
     StoryRow row{op.at, OperationText(op), absl::StrCat("client ", op.client),
                  ""};
-    if (i < t.operations.size()) {
-      row.note = RangeText(t.operations[i], op.at);
+    if (i < t.operation_times.size()) {
+      row.note = RangeText(t.operation_times[i], op.at);
     }
-    if (i < t.any_value.size() && t.any_value[i]) {
+    if (i < t.fails_with_any_size.size() && t.fails_with_any_size[i]) {
       row.note += row.note.empty() ? "any value size" : "; any value size";
     }
     rows.push_back(std::move(row));
@@ -105,15 +105,15 @@ std::vector<StoryRow> RowsOf(const ShrinkStory& story) {
   for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
     const FaultSpec& fault = s.faults.timeline[i];
     const bool timed = fault.trigger.kind == FaultTrigger::Kind::kAt;
-    const auto fired = story.trial.fired.find(fault.id);
-    const Nanos at = fired != story.trial.fired.end() ? fired->second.at
-                     : timed                          ? fault.trigger.at
-                                                      : kNever;
+    const auto fired = story.trial.fired_faults.find(fault.id);
+    const Nanos at = fired != story.trial.fired_faults.end() ? fired->second.at
+                     : timed                                 ? fault.trigger.at
+                                                             : kNever;
     StoryRow row{at,
                  FaultText(fault, at == kNever ? kNever : s.run.length - at),
                  absl::StrCat("[", fault.id, "]"), ""};
-    if (timed && i < t.faults.size()) {
-      row.note = RangeText(t.faults[i], fault.trigger.at);
+    if (timed && i < t.fault_times.size()) {
+      row.note = RangeText(t.fault_times[i], fault.trigger.at);
     } else if (fault.trigger.kind == FaultTrigger::Kind::kCall) {
       const FaultTrigger& trigger = fault.trigger;
       row.note = absl::StrCat(
@@ -124,7 +124,7 @@ std::vector<StoryRow> RowsOf(const ShrinkStory& story) {
       row.note = absl::StrCat("triggered by a log line: ", fault.trigger.text);
     } else if (WaitsForFault(fault.trigger)) {
       const std::string first = absl::StrCat("[", fault.trigger.fault, "]");
-      const bool ends = fault.trigger.kind == FaultTrigger::Kind::kEnd;
+      const bool ends = fault.trigger.kind == FaultTrigger::Kind::kFaultEnd;
       row.note = absl::StrCat(DurationText(fault.trigger.after), " after ",
                               first, ends ? " ends" : " begins");
     } else if (!timed) {
@@ -177,7 +177,7 @@ std::string SeedsText(const Tolerance& tolerance) {
 
 // Makes the failure the expected violation, and removes the expectations that
 // contradict it.
-void ExpectFailure(const ShrinkStory& story, ExpectSpec* expect) {
+void ExpectFailure(const ShrinkReport& story, ExpectSpec* expect) {
   expect->violation = story.failure.signature.rule;
   expect->also = story.other_violations;
   if (story.failure.signature.rule == "safety/lost-ack" ||
@@ -193,7 +193,7 @@ void ExpectFailure(const ShrinkStory& story, ExpectSpec* expect) {
 // The original scenario may expect violations other than the failure. Removes
 // each one that the shrunk run does not show, because a missing expected
 // violation fails a run.
-void KeepAllowedViolations(const ShrinkStory& story, ExpectSpec* expect) {
+void KeepAllowedViolations(const ShrinkReport& story, ExpectSpec* expect) {
   const auto violation = std::exchange(expect->violation, std::nullopt);
   const auto also = std::exchange(expect->also, {});
   for (const std::string& id : story.other_violations) {
@@ -208,7 +208,7 @@ void KeepAllowedViolations(const ShrinkStory& story, ExpectSpec* expect) {
 
 }  // namespace
 
-std::string NeededText(const ShrinkStory& story) {
+std::string NeededStepsText(const ShrinkReport& story) {
   std::string out;
   std::size_t widest = 0;
   const std::vector<StoryRow> rows = RowsOf(story);
@@ -237,7 +237,7 @@ std::string NeededText(const ShrinkStory& story) {
                                "", "  "));
 }
 
-std::string NotNeededText(const ShrinkStory& story) {
+std::string NotNeededText(const ShrinkReport& story) {
   const ShrinkResult& r = story.shrunk;
   std::vector<std::string> parts;
   if (!r.faults_dropped.empty()) {
@@ -255,10 +255,10 @@ std::string NotNeededText(const ShrinkStory& story) {
   for (const std::string& mutant : r.mutants_dropped) {
     parts.push_back(absl::StrCat("planted ", mutant));
   }
-  if (!story.tolerance.engines.empty()) {
-    parts.push_back(absl::StrCat("this storage engine (it also fails with ",
-                                 absl::StrJoin(story.tolerance.engines, ", "),
-                                 ")"));
+  if (!story.tolerance.failing_engines.empty()) {
+    parts.push_back(absl::StrCat(
+        "this storage engine (it also fails with ",
+        absl::StrJoin(story.tolerance.failing_engines, ", "), ")"));
   }
   std::string out;
   if (!parts.empty()) {
@@ -270,7 +270,7 @@ std::string NotNeededText(const ShrinkStory& story) {
   return seeds.empty() ? out : absl::StrCat(out, seeds, "\n");
 }
 
-Scenario RegressionScenario(const ShrinkStory& story) {
+Scenario RegressionScenario(const ShrinkReport& story) {
   Scenario s = story.shrunk.scenario;
   s.name = "Shrunk: " + FailureName(story.failure.signature);
   s.about = story.summary;
@@ -280,7 +280,7 @@ Scenario RegressionScenario(const ShrinkStory& story) {
   s.regression.reset();
   s.known.reset();
   // A scenario with one replica must not expect convergence.
-  if (TraitsOf(s).one_copy) s.expect.converges.reset();
+  if (TraitsOf(s).has_single_copy) s.expect.converges.reset();
   if (!s.mutants.empty() ||
       s.expect.violation == story.failure.signature.rule) {
     s.tags.push_back("planted");
@@ -294,12 +294,12 @@ Scenario RegressionScenario(const ShrinkStory& story) {
   s.regression =
       RegressionSpec{.violation = story.failure.signature.rule,
                      .found = absl::StrCat("seed ", SeedText(story.seed), ", ",
-                                           Build().commit),
+                                           GetBuildInfo().commit),
                      .fixed_in = ""};
   return s;
 }
 
-std::string RegressionToml(const ShrinkStory& story) {
+std::string RegressionToml(const ShrinkReport& story) {
   const Scenario scenario = RegressionScenario(story);
   std::string out =
       WrapText(absl::StrCat(story.failure.signature.rule, ": ", story.summary),
@@ -310,7 +310,7 @@ std::string RegressionToml(const ShrinkStory& story) {
       absl::StrAppend(&out, line.empty() ? "#" : "# ", line, "\n");
     }
   };
-  comment(NeededText(story));
+  comment(NeededStepsText(story));
   if (!story.what_happened.empty()) comment(story.what_happened);
   comment(NotNeededText(story));
   absl::StrAppend(

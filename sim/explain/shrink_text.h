@@ -13,7 +13,7 @@
 
 namespace wringer::sim {
 
-struct ShrinkStory {
+struct ShrinkReport {
   const ShrinkResult& shrunk;
   const Tolerance& tolerance;
   const TargetFailure& failure;
@@ -28,17 +28,17 @@ struct ShrinkStory {
 
 // Lists the operations and faults by time, one per line, and then the settings
 // that the failure needs.
-std::string NeededText(const ShrinkStory& story);
+std::string NeededStepsText(const ShrinkReport& story);
 // Returns "Not needed: ..." if something could be removed, and then "Fails with
 // N of M other seeds." if other seeds were tried.
-std::string NotNeededText(const ShrinkStory& story);
+std::string NotNeededText(const ShrinkReport& story);
 
 // The regression file: a comment, the scenario in short form, and its
 // expectation. If the scenario has mutants or expected this violation, the file
 // expects it. Otherwise the file fails until the bug is fixed.
-std::string RegressionToml(const ShrinkStory& story);
+std::string RegressionToml(const ShrinkReport& story);
 // Returns the scenario that RegressionToml writes.
-Scenario RegressionScenario(const ShrinkStory& story);
+Scenario RegressionScenario(const ShrinkReport& story);
 
 }  // namespace wringer::sim
 

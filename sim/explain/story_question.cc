@@ -34,26 +34,28 @@ NodeId LaggingReplica(const reports::History& history) {
 }
 
 // Returns when the first operation of the finding was called.
-Nanos AddClients(const reports::History& history,
-                 const reports::Finding& finding, StoryQuestion* question) {
+Nanos AddClientOperations(const reports::History& history,
+                          const reports::Finding& finding,
+                          StoryQuery* question) {
   Nanos first = finding.at_ns;
   question->key = finding.key_text;
-  question->writes = finding.calls;
+  question->writes = finding.proof_op_ids;
   for (const reports::OpIndex i : finding.ops) {
     const reports::Operation& op = history.op(i);
-    question->writes.push_back(op.Observes() ? op.observed_tag : op.op_id);
+    question->writes.push_back(op.ObservesVersion() ? op.observed_tag
+                                                    : op.op_id);
     first = std::min(first, op.call_ns);
   }
   for (const reports::Transaction& txn : history.transactions()) {
-    if (std::ranges::count(finding.calls, txn.op_id) == 0) continue;
+    if (std::ranges::count(finding.proof_op_ids, txn.op_id) == 0) continue;
     first = std::min(first, txn.call_ns);
   }
   if (finding.proof_op == reports::kNoOp) return first;
   const reports::Operation& proof = history.op(finding.proof_op);
   question->node = ParseNodeName(history.name(proof.node));
   if (reports::ReadsOlderVersion(history, finding)) {
-    question->older = proof.observed_tag;
-    question->newer = history.op(finding.victim_op).op_id;
+    question->stale_write = proof.observed_tag;
+    question->missed_write = history.op(finding.missed_write).op_id;
   }
   return first;
 }
@@ -61,7 +63,7 @@ Nanos AddClients(const reports::History& history,
 }  // namespace
 
 const reports::Finding* AnomalyToReport(const Verdict& verdict) {
-  const Violation& principal = *verdict.principal();
+  const Violation& principal = *verdict.principal_violation();
   // A wrong sum does not say which transactions conflicted. A cycle does.
   const auto tells_much = [](const Violation& one) {
     return one.anomaly() != nullptr && one.anomaly()->kind != "changed-sum";
@@ -77,24 +79,26 @@ const reports::Finding* AnomalyToReport(const Verdict& verdict) {
 
 Nanos EndOfStory(const Verdict& verdict) {
   const reports::Finding* const anomaly = AnomalyToReport(verdict);
-  return std::max(verdict.principal()->time.to_ns,
+  return std::max(verdict.principal_violation()->time.to_ns,
                   anomaly ? anomaly->at_ns : 0);
 }
 
-bool IsPrincipal(const Verdict& verdict, const Finding& finding) {
-  const Finding* const own = verdict.principal()->Get<Finding>();
+bool IsPrincipalViolation(const Verdict& verdict,
+                          const OracleViolation& finding) {
+  const OracleViolation* const own =
+      verdict.principal_violation()->Get<OracleViolation>();
   return own != nullptr && own->event == finding.event &&
          own->rule == finding.rule && own->text == finding.text;
 }
 
-std::vector<const Finding*> OracleViolationsOf(const JudgedRun& run) {
+std::vector<const OracleViolation*> OracleViolationsOf(const JudgedRun& run) {
   constexpr std::size_t kRulesShown = 3;
-  std::vector<const Finding*> steps;
+  std::vector<const OracleViolation*> steps;
   std::set<std::string> rules;
-  for (const Finding& finding : run.result.findings) {
+  for (const OracleViolation& finding : run.result.findings) {
     const bool is_new = finding.at <= EndOfStory(run.verdict) &&
                         rules.insert(finding.rule).second;
-    if (IsPrincipal(run.verdict, finding)
+    if (IsPrincipalViolation(run.verdict, finding)
             ? is_new || steps.empty()
             : is_new && steps.size() < kRulesShown) {
       steps.push_back(&finding);
@@ -103,12 +107,13 @@ std::vector<const Finding*> OracleViolationsOf(const JudgedRun& run) {
   return steps;
 }
 
-StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
-  const Violation& violation = *run.verdict.principal();
-  StoryQuestion question{.load_began = run.result.load_began,
-                         .first_violation_at = violation.time.to_ns,
-                         .until = EndOfStory(run.verdict),
-                         .waiting = !violation.id.starts_with("safety/")};
+StoryQuery StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
+  const Violation& violation = *run.verdict.principal_violation();
+  StoryQuery question{
+      .load_began = run.result.load_began,
+      .first_violation_at = violation.time.to_ns,
+      .until = EndOfStory(run.verdict),
+      .about_missing_progress = !violation.id.starts_with("safety/")};
   question.about_shard_move = violation.id == Info(Rule::kMoveEnds).id;
   if (violation.id == Info(Rule::kSettles).id) {
     question.node = LaggingReplica(run.result.history);
@@ -124,14 +129,14 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
       begin_by(entry.fired_at);
   }
   if (const reports::Finding* const anomaly = AnomalyToReport(run.verdict)) {
-    begin_by(AddClients(run.result.history, *anomaly, &question));
+    begin_by(AddClientOperations(run.result.history, *anomaly, &question));
   }
   const auto wrong = OracleViolationsOf(run);
-  for (const Finding* finding : wrong) {
+  for (const OracleViolation* finding : wrong) {
     if (finding->transaction != 0)
       question.transactions.push_back(finding->transaction);
     if (finding->rule == "shard-move") {
-      question.incomplete_move = finding->at;
+      question.incomplete_move_at = finding->at;
     } else if (question.key.empty()) {
       question.key = finding->key;
     }
@@ -143,10 +148,10 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
     question.first_violation_at = wrong[0]->at;
     question.node = wrong[0]->node;
     question.about_applying = wrong[0]->rule == "log";
-    question.about_state = wrong[0]->rule == "state";
-    question.about_copies = wrong[0]->rule == "majority" ||
-                            wrong[0]->rule == "claim" ||
-                            wrong[0]->rule == "promise";
+    question.about_replica_state = wrong[0]->rule == "state";
+    question.about_copy_count = wrong[0]->rule == "majority" ||
+                                wrong[0]->rule == "claim" ||
+                                wrong[0]->rule == "promise";
   }
   // The oracle of conflicts only counts. It names no key.
   if (question.key.empty() && violation.id == Info(Rule::kConflict).id) {
@@ -157,16 +162,18 @@ StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
   return question;
 }
 
-PathQuestion PathQuestionOf(const JudgedRun& run) {
+CausalPathQuery PathQuestionOf(const JudgedRun& run) {
   const RunResult& result = run.result;
-  PathQuestion question;
+  CausalPathQuery question;
   question.has_log = TraitsOf(run.scenario).has_log;
-  question.until = EndOfStory(run.verdict);
+  question.compare_logs_at = EndOfStory(run.verdict);
   question.last_event = result.events;
-  if (const Finding* const found = run.verdict.principal()->Get<Finding>()) {
-    question.until = found->at;
+  if (const OracleViolation* const found =
+          run.verdict.principal_violation()->Get<OracleViolation>()) {
+    question.compare_logs_at = found->at;
     question.group = found->group;
-    if (found->entry != LogIndex()) question.entries = {found->entry.value()};
+    if (found->entry != LogIndex())
+      question.log_indexes = {found->entry.value()};
     return question;
   }
   const reports::Finding* const anomaly = AnomalyToReport(run.verdict);
@@ -176,7 +183,7 @@ PathQuestion PathQuestionOf(const JudgedRun& run) {
   for (const reports::OpIndex i : anomaly->ops) {
     const reports::Operation& op = result.history.op(i);
     // For a read, `op.place` is only the last entry that the node had applied.
-    if (question.has_log && op.place.present() && op.Writes()) {
+    if (question.has_log && op.log_position.present() && op.Writes()) {
       // Only the log of one group is followed. If the key moved during the
       // write, the group of the entry is unknown.
       const std::uint32_t owner = streams.GroupOf(op.key, op.return_ns);
@@ -184,7 +191,7 @@ PathQuestion PathQuestionOf(const JudgedRun& run) {
       if (entries.empty()) question.group = group;
       if (group == question.group &&
           owner == streams.GroupOf(op.key, op.call_ns)) {
-        entries.insert(op.place.entry());
+        entries.insert(op.log_position.entry());
       }
     }
     question.calls.push_back(
@@ -194,7 +201,7 @@ PathQuestion PathQuestionOf(const JudgedRun& run) {
          .to = op.return_ns == reports::kNeverNs ? op.call_ns + kSecond
                                                  : op.return_ns});
   }
-  question.entries.assign(entries.begin(), entries.end());
+  question.log_indexes.assign(entries.begin(), entries.end());
   return question;
 }
 

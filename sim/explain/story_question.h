@@ -10,7 +10,8 @@
 
 namespace wringer::sim {
 
-// All functions are about Verdict::principal. REQUIRES: the verdict has one.
+// All functions are about Verdict::principal_violation. REQUIRES: the verdict
+// has one.
 
 // What clients saw of the violation, or of its consequences; may be null.
 const reports::Finding* AnomalyToReport(const Verdict& verdict);
@@ -19,15 +20,16 @@ const reports::Finding* AnomalyToReport(const Verdict& verdict);
 Nanos EndOfStory(const Verdict& verdict);
 
 // True if `finding` is the violation itself.
-bool IsPrincipal(const Verdict& verdict, const Finding& finding);
+bool IsPrincipalViolation(const Verdict& verdict,
+                          const OracleViolation& finding);
 
 // The steps that went wrong inside the nodes until the end of the story, by
 // time: the first finding of each of a few rules, and the violation itself.
-std::vector<const Finding*> OracleViolationsOf(const JudgedRun& run);
+std::vector<const OracleViolation*> OracleViolationsOf(const JudgedRun& run);
 
 // `causes` is null if no experiments were made.
-StoryQuestion StoryQuestionOf(const JudgedRun& run, const Causes* causes);
-PathQuestion PathQuestionOf(const JudgedRun& run);
+StoryQuery StoryQuestionOf(const JudgedRun& run, const Causes* causes);
+CausalPathQuery PathQuestionOf(const JudgedRun& run);
 
 }  // namespace wringer::sim
 

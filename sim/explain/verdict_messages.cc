@@ -28,7 +28,7 @@ using reports::LineSign;
 using reports::ShortDuration;
 using reports::VerdictLine;
 
-VerdictLine Undecided(std::string name, std::string text) {
+VerdictLine InconclusiveLine(std::string name, std::string text) {
   return {LineSign::kWarning, std::move(name), std::move(text), "INCONCLUSIVE"};
 }
 
@@ -54,9 +54,9 @@ std::string WhyMissed(const RunResult& result, const FaultSpec& step) {
                         " of its ", ShortDuration(entry->fault.duration->low),
                         "; raise run.length, or leave out `for`");
   }
-  return entry == nullptr || entry->effect.masked.empty()
+  return entry == nullptr || entry->effect.mask_reason.empty()
              ? "its trigger never occurred"
-             : entry->effect.masked;
+             : entry->effect.mask_reason;
 }
 
 std::string MissedStepText(const JudgedRun& run, const FaultSpec& step) {
@@ -67,38 +67,40 @@ std::string MissedStepText(const JudgedRun& run, const FaultSpec& step) {
 VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
   switch (result.rule) {
     case Rule::kWithinLimits:
-      return Undecided(
+      return InconclusiveLine(
           "limits",
-          run.result.end == RunEnd::kEventLimit
+          run.result.end_reason == RunEnd::kEventLimit
               ? "the run exceeded its event limit"
               : absl::StrCat("stopped after ",
                              ShortDuration(run.scenario.run.limits.wall),
                              " of real time (run.limits.wall)"));
     case Rule::kHasLoad:
-      return Undecided("workload", "no client made a request during the load");
+      return InconclusiveLine("workload",
+                              "no client made a request during the load");
     case Rule::kStepsHappen:
-      return Undecided("timeline",
-                       MissedStepText(run, *result.Get<FaultSpec>()));
+      return InconclusiveLine("timeline",
+                              MissedStepText(run, *result.Get<FaultSpec>()));
     case Rule::kFaultsAct:
-      return Undecided("faults", IdleFaultsText(run.result.ledger));
+      return InconclusiveLine("faults", IdleFaultsText(run.result.ledger));
     case Rule::kReadsEverything:
-      return Undecided("final reads", "could not be completed");
+      return InconclusiveLine("final reads", "could not be completed");
     case Rule::kFaultsAreSeen:
       return ServiceLevelLine(run, result);
     case Rule::kBugsAreReached:
-      return Undecided("planted", UnreachedText(*result.Get<Mutant>()));
+      return InconclusiveLine("planted",
+                              UnreachedMutantText(*result.Get<Mutant>()));
     default:
       if (const auto* const key = UntestedGuarantee(run.scenario, run.verdict))
-        return Undecided(absl::StrCat("expect.", key->key),
-                         ReasonOf(run, *key));
-      return Undecided("checks",
-                       absl::c_any_of(run.result.invariants,
-                                      [](const Invariant& one) {
-                                        return one.rule == Rule::kAlways &&
-                                               one.held > 0;
-                                      })
-                           ? "no assertion was checked after the first fault"
-                           : "no check had any data to verify");
+        return InconclusiveLine(absl::StrCat("expect.", key->key),
+                                ReasonOf(run, *key));
+      return InconclusiveLine(
+          "checks", absl::c_any_of(run.result.invariants,
+                                   [](const Invariant& one) {
+                                     return one.rule == Rule::kAlways &&
+                                            one.times_held > 0;
+                                   })
+                        ? "no assertion was checked after the first fault"
+                        : "no check had any data to verify");
   }
 }
 
@@ -123,12 +125,13 @@ VerdictLine InvariantLine(const Invariant& one) {
                        : "assertion failed: " + one.name;
     return line;
   }
-  if (one.held == 0) {
+  if (one.times_held == 0) {
     return {LineSign::kNeutral, one.name, "not reached in this run", "",
             VerdictLine::kNotChecked};
   }
-  const std::string times =
-      one.held == 1 ? "once" : reports::CountText(one.held) + " times";
+  const std::string times = one.times_held == 1
+                                ? "once"
+                                : reports::CountText(one.times_held) + " times";
   return {LineSign::kHolds, one.name,
           end ? "true at the end"
               : (one.rule == Rule::kAlways ? "checked " : "happened ") + times,
@@ -154,7 +157,7 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
       const std::string id(Info(result.rule).id);
       return VerdictLine{LineSign::kViolated,
                          id,
-                         TimestampedFindingText(*result.Get<Finding>()),
+                         TimestampedFindingText(*result.Get<OracleViolation>()),
                          "SAFETY",
                          VerdictLine::kOracle,
                          /*outcome=*/id};
@@ -198,7 +201,8 @@ std::optional<VerdictLine> LineOf(const JudgedRun& run,
 }
 
 // One line for each reason for which oracles stopped checking.
-void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
+void AddDisabledOracleLines(const Verdict& verdict,
+                            std::vector<VerdictLine>* lines) {
   std::map<Waiver, std::vector<Slice>> rules;
   for (const RuleResult& result : verdict.rules) {
     if (Info(result.rule).kind != RuleKind::kOracle || !result.waiver) continue;
@@ -214,7 +218,8 @@ void AddTurnedOff(const Verdict& verdict, std::vector<VerdictLine>* lines) {
 
 // A check that is not guaranteed has no line of its own unless it is violated.
 // For the two main checks of registers, a pass must still say what it omits.
-void AddNotGuaranteed(const Verdict& verdict, std::vector<VerdictLine>* lines) {
+void AddNotGuaranteedLines(const Verdict& verdict,
+                           std::vector<VerdictLine>* lines) {
   const RuleResult* const phantoms = verdict.Find(Rule::kPhantoms);
   if (phantoms == nullptr || !phantoms->tested()) return;  // no registers
   std::vector<Slice> names;
@@ -263,15 +268,15 @@ std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
   for (const auto& [name, phrase] : kPhrases) {
     if (name == kind || name == check.id) return std::string(phrase);
   }
-  return reports::CheckLabelsOf(check).violated;
+  return reports::CheckLabelsOf(check).violated_text;
 }
 
 // Empty unless the finding is a phantom whose value some client did send.
 std::string PhantomPhrase(const reports::History& history,
                           const reports::Finding& finding) {
-  if (finding.kind != "phantom" || finding.victim_op == reports::kNoOp)
+  if (finding.kind != "phantom" || finding.missed_write == reports::kNoOp)
     return "";
-  const reports::Operation& write = history.op(finding.victim_op);
+  const reports::Operation& write = history.op(finding.missed_write);
   if (write.key != finding.key) return "read of another key's value";
   if (write.outcome == reports::Outcome::kFail || write.WasRefused()) {
     return "read of a value whose write had failed";
@@ -367,12 +372,12 @@ std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
 std::vector<VerdictLine> LinesOf(const JudgedRun& run) {
   std::vector<VerdictLine> lines;
   AddDroppedExpectations(run.scenario, &lines);
-  AddNotGuaranteed(run.verdict, &lines);
+  AddNotGuaranteedLines(run.verdict, &lines);
   for (const RuleResult& result : run.verdict.rules) {
     if (auto line = LineOf(run, result)) lines.push_back(*std::move(line));
   }
-  AddTurnedOff(run.verdict, &lines);
-  AddFinalReads(run, &lines);
+  AddDisabledOracleLines(run.verdict, &lines);
+  AddFinalReadsLine(run, &lines);
   AddOmittedChecks(run, &lines);
   AddRemarks(run, &lines);
   return lines;
@@ -384,7 +389,7 @@ std::string SummaryOf(const JudgedRun& run, const Violation& violation) {
     return CheckSummary(run, violation);
   switch (Info(result.rule).kind) {
     case RuleKind::kOracle:
-      return TimestampedFindingText(*result.Get<Finding>());
+      return TimestampedFindingText(*result.Get<OracleViolation>());
     case RuleKind::kDefect:
       return result.Get<Defect>() != nullptr
                  ? result.Get<Defect>()->text
@@ -416,8 +421,9 @@ VerdictLine UndecidedLine(const JudgedRun& run) {
     if (check == nullptr) check = run.verdict.CheckOf(result);
   }
   if (check == nullptr) return {};
-  return Undecided(reports::CheckLabelsOf(*check).property,
-                   check->notes.empty() ? check->summary : check->notes[0]);
+  return InconclusiveLine(
+      reports::CheckLabelsOf(*check).property,
+      check->notes.empty() ? check->summary : check->notes[0]);
 }
 
 std::string WhyUndecided(const JudgedRun& run) {
@@ -429,7 +435,7 @@ std::string WhyNotJudged(const Verdict& verdict) {
   if (!verdict.waived_from) {
     return "the design gives no guarantee for the others";
   }
-  return (verdict.always_allowed & (kLin | kDur)) != 0
+  return (verdict.always_waived_guarantees & (kLin | kDur)) != 0
              ? "the others are waived because of faults, or by the design"
              : "the others are waived because of faults";
 }

@@ -39,7 +39,7 @@ void Assertions::Check(const Assertion& assertion, NodeId node) {
     known = by_name.emplace(key, Invariant{assertion.rule, key}).first;
   }
   Invariant& invariant = known->second;
-  invariant.held += assertion.holds;
+  invariant.times_held += assertion.holds;
   invariant.last_checked = world_.now();
   if (assertion.holds || assertion.rule == Rule::kSometimes ||
       invariant.failure) {
@@ -49,7 +49,7 @@ void Assertions::Check(const Assertion& assertion, NodeId node) {
                        std::string(assertion.title)};
   if (node == kNoNode) return;
   env::Trace* const trace = trace_.ForNode(node);
-  if (!trace->on(env::Component::kNode)) return;
+  if (!trace->enabled(env::Component::kNode)) return;
   trace->Log(env::Component::kNode, "node.violation",
              absl::StrCat(assertion.name, ": ", assertion.detail));
 }

@@ -7,7 +7,7 @@
 namespace wringer::sim {
 
 bool Testbed::WantsDiskEvents() const {
-  return absl::c_any_of(plan, [](const FaultSpec& fault) {
+  return absl::c_any_of(fault_plan, [](const FaultSpec& fault) {
     return fault.trigger.kind == FaultTrigger::Kind::kEvent &&
            (fault.trigger.event == FaultEvent::kDiskWrite ||
             fault.trigger.event == FaultEvent::kDiskSync ||
@@ -17,7 +17,7 @@ bool Testbed::WantsDiskEvents() const {
 
 Nanos Testbed::FirstFaultTime() const {
   Nanos time = scenario.run.length;
-  for (const LedgerEntry& entry : driver->Audit().entries()) {
+  for (const LedgerEntry& entry : driver->UpdateLedger().entries()) {
     if (entry.fired) time = std::min(time, entry.fired_at);
   }
   return time;
@@ -26,7 +26,7 @@ Nanos Testbed::FirstFaultTime() const {
 Nanos Testbed::FullEndingTime(Nanos idle) const {
   const LivenessFacts& facts = result.liveness;
   return result.load_began +
-         std::max(facts.clients_stopped, facts.skipped_until) + idle;
+         std::max(facts.clients_stopped_at, facts.full_ending_until) + idle;
 }
 
 std::optional<Waiver> ServiceRequirement::WaiverOf(const Stream& stream) const {

@@ -26,7 +26,7 @@ namespace wringer::sim {
 struct Testbed {
   const Scenario& scenario;
   const RunOptions& options;
-  const std::vector<FaultSpec>& plan;
+  const std::vector<FaultSpec>& fault_plan;
   World& world;
   TraceHub& trace;
   RunLoop& loop;
@@ -94,8 +94,8 @@ class Workload {
     return std::nullopt;
   }
   // Runs the world: checks that each kind of request still succeeds, and adds
-  // those that do not to LivenessFacts::unserved. It comes after the final
-  // reads, so it may overwrite data.
+  // those that do not to LivenessFacts::unserved_requests. It comes after the
+  // final reads, so it may overwrite data.
   virtual void ProbeRequests() {}
   // Runs the world of a control run: stops the clients, and repeats one of the
   // measurements in LivenessFacts::suspect_nodes.
@@ -127,7 +127,7 @@ struct ServiceRequirement {
 struct RecoveryPolicy {
   Nanos recovery_time = 0;  // when all nodes are up
   // The scenario key that sets it; empty if it follows from the design.
-  std::string setting{};
+  std::string recovery_setting{};
   // The clients run for a whole recovery time after the last fault, even if the
   // service is back earlier, provided that this takes at most
   // `max_observation_time`.
@@ -159,7 +159,7 @@ class Deployment {
   // Called every 10 ms of simulated time. Must not change the run.
   virtual void Observe() {}
   // Adds the work of the storage engines since the start of the run.
-  virtual void AddEngineWork(LoadWork*) const {}
+  virtual void AddEngineWork(LoadCounters*) const {}
 
   virtual RecoveryPolicy recovery_policy() const = 0;
   // Called whenever the faults change, and every 100 ms while clients run. Must

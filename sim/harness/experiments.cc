@@ -19,7 +19,7 @@ namespace wringer::sim {
 namespace {
 
 // Without faults, an outage of this length shows that the load is too high.
-constexpr Nanos kControlOutage = 2 * kSecond;
+constexpr Nanos kMinOverloadOutage = 2 * kSecond;
 constexpr Nanos kLongControlFactor = 3;
 constexpr std::size_t kMaxInterventions = 4;
 constexpr int kMaxHaltReruns = 3;
@@ -37,26 +37,26 @@ bool DependsOnActiveFaults(Waiver waiver) {
 
 // True if the fault stops a node or cuts a link, rather than degrading one.
 bool IsHardFault(const FaultSpec& fault) {
-  return InfoOf(fault.kind).causes != NodeState::kRunning ||
+  return InfoOf(fault.kind).resulting_state != NodeState::kRunning ||
          fault.kind == FaultKind::kPartition;
 }
 
 // A heal, or an operator's reaction to another fault.
 bool IsRepair(const FaultSpec& fault) {
-  const FaultClass breaks = InfoOf(fault.kind).breaks;
+  const FaultClass breaks = InfoOf(fault.kind).fault_class;
   return breaks == FaultClass::kNone ||
          (breaks == FaultClass::kConfig && WaitsForFault(fault.trigger));
 }
 
 // The options of a rerun: nobody watches it, and it needs no oracles.
-RunOptions QuietOptions(const RunOptions& options) {
+RunOptions OptionsForRerun(const RunOptions& options) {
   RunOptions quiet;
   quiet.seed = options.seed;
   quiet.out_of_time = options.out_of_time;
-  quiet.oracles = false;
-  quiet.inert = options.inert;
+  quiet.enables_oracles = false;
+  quiet.disabled_fault_kind = options.disabled_fault_kind;
   quiet.replay_line = options.replay_line;
-  quiet.stacks = options.stacks;
+  quiet.stack_cache = options.stack_cache;
   return quiet;
 }
 
@@ -71,12 +71,14 @@ Nanos InterventionTime(const Outage& outage) {
          InterventionDelay(outage);
 }
 
-Nanos FairWorldTime(const Outage& outage) {
+Nanos FairWorldStartTime(const Outage& outage) {
   return std::min(InterventionTime(outage),
                   outage.time.to_ns - RunLoop::kDefaultPollInterval);
 }
 
-bool IsUnwaived(const Outage& outage) { return !outage.waiver && !outage.slow; }
+bool IsUnwaived(const Outage& outage) {
+  return !outage.waiver && !outage.only_poor_performance;
+}
 
 // Without the load bursts that begin after `time`, and with the others ending
 // then at the latest.
@@ -116,11 +118,11 @@ bool MayExplainHalt(const LedgerEntry& entry, const Halt& halt,
     if (kind == FaultKind::kDiskFull || kind == FaultKind::kIoHang)
       return active;
   }
-  if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
+  if (InfoOf(kind).fault_class == FaultClass::kPowerLoss) {
     return !TraitsOf(scenario).syncs_before_ack ||
            !TraitsOf(scenario).syncs_its_store;
   }
-  return InfoOf(kind).breaks == FaultClass::kDamage ||
+  return InfoOf(kind).fault_class == FaultClass::kDiskDamage ||
          kind == FaultKind::kForeignDisk || kind == FaultKind::kIoHang;
 }
 
@@ -152,7 +154,7 @@ bool TestWaivedHalts(const Scenario& scenario, RunOptions options,
         std::max<Nanos>(halts.back()->at, 0) + result->liveness.recovery_time;
     Runner rerun(&scenario, &options, &plan);
     if (!rerun.Run(faults).ok()) continue;
-    if (rerun.result().end == RunEnd::kWallLimit) return false;
+    if (rerun.result().end_reason == RunEnd::kWallLimit) return false;
     for (const Halt& other : rerun.result().halts) {
       if (!FaultsThatWaive(other, scenario, rerun.result().ledger).empty())
         continue;
@@ -189,9 +191,11 @@ class Experiments {
     }
     WR_RETURN_IF_ERROR(TestCompletions());
     // The oracles of a transparent system check why its nodes halt.
-    if (result_.end == RunEnd::kCompleted && !TraitsOf(scenario_).white_box &&
-        !TestWaivedHalts(scenario_, QuietOptions(options_), plan_, &result_)) {
-      result_.end = RunEnd::kWallLimit;
+    if (result_.end_reason == RunEnd::kCompleted &&
+        !TraitsOf(scenario_).white_box &&
+        !TestWaivedHalts(scenario_, OptionsForRerun(options_), plan_,
+                         &result_)) {
+      result_.end_reason = RunEnd::kWallLimit;
     }
     if (!control_) return std::move(result_);
     TraitsOf(scenario_).white_box ? DecideByFairWorld() : DecideByWaivers();
@@ -208,17 +212,17 @@ class Experiments {
     Runner runner(&scenario_, &options_, &plan_);
     WR_RETURN_IF_ERROR(runner.Run());
     result_ = std::move(runner.result());
-    suspects_ = runner.suspects();
+    suspects_ = runner.suspected_outages();
     for (const Halt& halt : result_.halts) {
       if (IsSuccessfulExit(halt) && HasCompleted(halt.node, &runner))
         completions_.push_back(halt);
     }
     can_overload_ = runner.deployment().workload().service_prober() != nullptr;
-    control_options_ = QuietOptions(options_);
-    const bool whole =
-        result_.end == RunEnd::kCompleted || result_.end == RunEnd::kStuck;
+    control_options_ = OptionsForRerun(options_);
+    const bool whole = result_.end_reason == RunEnd::kCompleted ||
+                       result_.end_reason == RunEnd::kStuck;
     const auto failed = [](const UnservedRequest& one) { return !one.waived; };
-    if (!whole || absl::c_any_of(facts().unserved, failed) ||
+    if (!whole || absl::c_any_of(facts().unserved_requests, failed) ||
         (facts().outages.empty() && suspects_.empty() &&
          facts().suspect_nodes.empty())) {
       return absl::OkStatus();
@@ -230,13 +234,14 @@ class Experiments {
     });
     runner.deployment().AdaptControlRun(outage != facts().outages.end()
                                             ? outage->time.to_ns
-                                            : facts().clients_stopped,
+                                            : facts().clients_stopped_at,
                                         &*control_, &control_options_);
     return absl::OkStatus();
   }
 
   void NoteWallLimit(const RunResult& rerun) {
-    if (rerun.end == RunEnd::kWallLimit) result_.end = RunEnd::kWallLimit;
+    if (rerun.end_reason == RunEnd::kWallLimit)
+      result_.end_reason = RunEnd::kWallLimit;
   }
 
   // A program that has exited with code 0 after a fault has completed its work
@@ -244,7 +249,7 @@ class Experiments {
   // faster without faults, so a short rerun comes first.
   absl::Status TestCompletions() {
     if (completions_.empty()) return absl::OkStatus();
-    const RunOptions quiet = QuietOptions(options_);
+    const RunOptions quiet = OptionsForRerun(options_);
     const Nanos soon = std::max<Nanos>(completions_.back().at, 0) + kSecond;
     std::vector<std::string> all;
     for (const FaultSpec& fault : plan_) all.push_back(fault.id);
@@ -252,7 +257,7 @@ class Experiments {
     for (const Halt& halt : completions_) nodes.insert(halt.node);
     std::set<NodeId> halted = nodes;
     for (const bool is_short : {true, false}) {
-      if (halted.empty() || result_.end == RunEnd::kWallLimit) break;
+      if (halted.empty() || result_.end_reason == RunEnd::kWallLimit) break;
       Runner rerun(&scenario_, &quiet, &plan_);
       WR_RETURN_IF_ERROR(is_short ? rerun.RunControl(soon, {})
                                   : rerun.Run(all));
@@ -260,7 +265,8 @@ class Experiments {
       std::erase_if(halted,
                     [&](NodeId node) { return HasCompleted(node, &rerun); });
     }
-    if (result_.end == RunEnd::kWallLimit) halted.clear();  // nothing is proven
+    if (result_.end_reason == RunEnd::kWallLimit)
+      halted.clear();  // nothing is proven
     std::erase_if(result_.halts, [&](const Halt& halt) {
       return IsSuccessfulExit(halt) && nodes.contains(halt.node) &&
              !halted.contains(halt.node);
@@ -291,9 +297,10 @@ class Experiments {
     }
     const bool under_load = scenario_.expect.recovers_under_load;
     for (Outage& outage : outages) {
-      outage.slow = !outage.waiver &&
-                    (!under_load || outage.under_faults ||
-                     !PersistsAfterTrigger(outage, scenario_, result_.ledger));
+      outage.only_poor_performance =
+          !outage.waiver &&
+          (!under_load || outage.under_faults ||
+           !PersistsAfterTrigger(outage, scenario_, result_.ledger));
     }
     if (!under_load) return;
     // The control run may show that such a rate of errors is normal.
@@ -310,13 +317,13 @@ class Experiments {
       if (outage.waiver == Waiver::kUnsteady ||
           (sheds_load && !outage.waiver)) {
         outage.waiver.reset();
-        outage.slow = true;
+        outage.only_poor_performance = true;
       }
     }
   }
 
-  // Sets Outage::fair. Outages that begin together share a rerun. Stops at the
-  // first one that is stuck, and then returns true.
+  // Sets Outage::fair_rerun. Outages that begin together share a rerun. Stops
+  // at the first one that is stuck, and then returns true.
   bool FindStuckOutage() {
     std::vector<Outage*> todo;
     for (Outage& outage : facts().outages) {
@@ -329,11 +336,11 @@ class Experiments {
     for (int waived_reruns = 0; !todo.empty();) {
       const bool waived = todo.front()->waiver.has_value();
       if (waived && ++waived_reruns > kMaxWaivedFairReruns) break;
-      const Nanos at = FairWorldTime(*todo.front());
+      const Nanos at = FairWorldStartTime(*todo.front());
       const auto others =
           absl::c_stable_partition(todo, [&](const Outage* one) {
             return one->waiver.has_value() == waived &&
-                   std::abs(FairWorldTime(*one) - at) < kSecond;
+                   std::abs(FairWorldStartTime(*one) - at) < kSecond;
           });
       if (IsStuck(at, {todo.begin(), others})) return true;
       todo.erase(todo.begin(), others);
@@ -344,14 +351,14 @@ class Experiments {
   bool IsStuck(Nanos at, const std::vector<Outage*>& outages) {
     std::set<Stream> streams;
     for (const Outage* outage : outages) streams.insert(outage->stream);
-    const RunOptions quiet = QuietOptions(options_);
+    const RunOptions quiet = OptionsForRerun(options_);
     Runner rerun(&scenario_, &quiet, &plan_);
     const FairRerun fair =
         rerun.RunInFairWorld(at, streams).value_or(FairRerun{});
     NoteWallLimit(rerun.result());
     if (fair.result != FairRerun::kStuck) {
       for (Outage* outage : outages) {
-        outage->fair = fair;
+        outage->fair_rerun = fair;
         if (!outage->waiver) outage->waiver = fair.waiver;
       }
       return false;
@@ -360,7 +367,7 @@ class Experiments {
       return WithWritesMerged(outage->stream) == WithWritesMerged(fair.stream);
     });
     Outage* const stuck = same != outages.end() ? *same : outages.front();
-    stuck->fair = fair;
+    stuck->fair_rerun = fair;
     stuck->waiver.reset();
     return true;
   }
@@ -368,7 +375,7 @@ class Experiments {
   void TestWaiver() {
     Outage* const outage = OutageToTest(&facts().outages);
     if (outage == nullptr) return;
-    const RunOptions quiet = QuietOptions(options_);
+    const RunOptions quiet = OptionsForRerun(options_);
     const Nanos at = InterventionTime(*outage);
     const Scenario calmer = WithBurstsUntil(scenario_, at);
     const bool had_bursts = calmer.workload != scenario_.workload;
@@ -386,13 +393,13 @@ class Experiments {
       if (absl::c_none_of(rerun.result().liveness.outages, remains)) continue;
       outage->waiver.reset();
       outage->follows_fault = false;
-      for (const std::string& id : change.withdrawn) {
+      for (const std::string& id : change.withdrawn_faults) {
         const LedgerEntry& entry = *result_.ledger.Find(id);
         if (!entry.fired || entry.fired_at >= outage->time.to_ns) continue;
-        outage->remains_without.push_back(id);
+        outage->ruled_out_faults.push_back(id);
       }
       if (had_bursts)
-        outage->remains_without.push_back("the later load bursts");
+        outage->ruled_out_faults.push_back("the later load bursts");
       return;
     }
   }
@@ -412,7 +419,8 @@ class Experiments {
     if (!disturbed || (!tests_load && suspects_.empty() && doubtful.empty()))
       return true;
     // Without a fault, the queues need more time to fill.
-    Nanos until = tests_load ? facts().clients_stopped + 2 * kControlOutage : 0;
+    Nanos until =
+        tests_load ? facts().clients_stopped_at + 2 * kMinOverloadOutage : 0;
     for (const Outage& suspect : suspects_) {
       until = std::max(until, suspect.time.to_ns);
     }
@@ -428,11 +436,11 @@ class Experiments {
     const CallsView calls = control.deployment().workload().Calls();
     if (tests_load) {
       facts().served_without_faults =
-          CarriesLoad(calls.Since(0), until / factor);
+          CarriesLoad(calls.ByStreamSince(0), until / factor);
     }
     std::vector<Outage> worse = WorseThanControl(calls.ByKindSince(0), until);
     const auto unsure = [](const Outage& one) {
-      return !one.slow && NeedsLongerControl(one);
+      return !one.only_poor_performance && NeedsLongerControl(one);
     };
     if (factor == 1 && absl::c_any_of(worse, unsure)) return false;
     absl::c_move(worse, std::back_inserter(outages));
@@ -441,12 +449,12 @@ class Experiments {
     const std::vector<NodeSample>& usual =
         control.result().liveness.suspect_nodes;
     for (std::size_t i = 0; i < doubtful.size(); ++i) {
-      std::string why = doubtful[i].counted
+      std::string why = doubtful[i].is_single_call_probe
                             ? DescribeFewerServingNodes(doubtful, usual, i)
                             : DescribeDegradation(doubtful[i], usual[i]);
       if (why.empty()) continue;
-      facts().unready.push_back(
-          {doubtful[i].node, std::move(why), doubtful[i].at - facts().healed});
+      facts().unready_nodes.push_back({doubtful[i].node, std::move(why),
+                                       doubtful[i].at - facts().healed_at});
     }
     return true;
   }
@@ -471,12 +479,12 @@ class Experiments {
   bool CarriesLoad(const CallsByStream& control, Nanos end) {
     return absl::c_none_of(control, [&](const auto& one) {
       const auto& [stream, calls] = one;
-      const Request request = stream.request;
+      const RequestKind request = stream.request;
       const bool matters =
           absl::c_any_of(facts().outages, [&](const Outage& outage) {
             return IsUnwaived(outage) && outage.stream.request == request;
           });
-      return matters && (!calls.Outages({0, end}, kControlOutage).empty() ||
+      return matters && (!calls.Outages({0, end}, kMinOverloadOutage).empty() ||
                          calls.HasHighFailureRate({end / 2, end}));
     });
   }
@@ -499,7 +507,7 @@ std::vector<std::string> FaultsThatWaive(const Halt& halt,
                                          const Ledger& ledger) {
   std::vector<std::string> ids;
   for (const LedgerEntry& entry : ledger.entries()) {
-    if (!halt.faulted && MayExplainHalt(entry, halt, scenario))
+    if (!halt.crashed && MayExplainHalt(entry, halt, scenario))
       ids.push_back(entry.fault.id);
   }
   return ids;
@@ -529,7 +537,7 @@ std::vector<Intervention> InterventionsFor(const Outage& outage,
     if (active && IsHardFault(entry.fault)) {
       hard.push_back(&entry);
     } else if (active || later) {
-      mild.withdrawn.push_back(entry.fault.id);
+      mild.withdrawn_faults.push_back(entry.fault.id);
       changes_something |= entry.fired && entry.fired_at < outage.time.to_ns;
     }
   }
@@ -541,11 +549,11 @@ std::vector<Intervention> InterventionsFor(const Outage& outage,
   for (const LedgerEntry* entry : hard) {
     if (all.size() == kMaxInterventions) break;
     Intervention& change = all.emplace_back(mild);
-    change.withdrawn.push_back(entry->fault.id);
+    change.withdrawn_faults.push_back(entry->fault.id);
     // This fault may have caused the outage. Ending it early would only test
     // the recovery from a shorter fault, which the scenario does not have.
     if (entry->fired_at >= outage.time.from_ns - InterventionDelay(outage)) {
-      change.omitted.push_back(entry->fault.id);
+      change.omitted_faults.push_back(entry->fault.id);
     }
   }
   return all;
@@ -553,7 +561,7 @@ std::vector<Intervention> InterventionsFor(const Outage& outage,
 
 bool PersistsAfterTrigger(const Outage& outage, const Scenario& scenario,
                           const Ledger& ledger) {
-  if (outage.open) return true;
+  if (outage.lasted_to_end) return true;
   const Nanos end = outage.time.to_ns;
   Nanos calm = outage.time.from_ns;
   const LoadCurve load(&scenario.workload);
@@ -561,7 +569,8 @@ bool PersistsAfterTrigger(const Outage& outage, const Scenario& scenario,
     if (!load.InBurst(at)) continue;
     // A burst explains no more time than its requests take at the usual rate.
     const Nanos until = std::min(load.NextChange(at), end);
-    const Nanos work = (until - at) / 1'000'000 * Nanos(load.At(at));  // ppm
+    const Nanos work =
+        (until - at) / 1'000'000 * Nanos(load.FactorAt(at));  // ppm
     calm = std::min(until, calm + work);
   }
   for (const LedgerEntry& entry : ledger.entries()) {

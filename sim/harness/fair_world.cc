@@ -31,8 +31,9 @@ constexpr Nanos kFairTimeLimit = 180 * kSecond;
 // True if the fault stops a node or cuts a link, rather than degrading one.
 bool StaysInFairWorld(const FaultSpec& fault) {
   const FaultKindInfo& kind = InfoOf(fault.kind);
-  return kind.causes != NodeState::kRunning || kind.at_end ||
-         fault.kind == FaultKind::kPartition || fault.link.hold;
+  return kind.resulting_state != NodeState::kRunning ||
+         kind.takes_effect_at_end || fault.kind == FaultKind::kPartition ||
+         fault.link.hold;
 }
 
 class FairWorld {
@@ -49,7 +50,7 @@ class FairWorld {
     Begin();
     while (now() < began + kFairTimeLimit) {
       testbed_.loop.RunTo(testbed_.world.now() + kFairPollInterval);
-      if (testbed_.loop.over()) break;
+      if (testbed_.loop.has_ended_early()) break;
       ReadRequirement();
       if (const std::optional<Waiver> waiver = WaiverOfSuspects()) {
         if (now() < stable_since_ + kWaitBeforeHealing || HealOne()) continue;
@@ -99,12 +100,12 @@ class FairWorld {
           RestartClock(runtime->busy_until() - origin);
         }
         if (NodeDisk* const disk = nodes.Disk(node)) {
-          disk->disk().SetSlow(kFairTimePercent);
+          disk->disk().SetSlowdown(kFairTimePercent);
           RestartClock(disk->disk().device().done_at() - origin);
         }
       }
     }
-    for (const LedgerEntry& entry : driver_.Audit().entries()) {
+    for (const LedgerEntry& entry : driver_.UpdateLedger().entries()) {
       RestartClock(entry.ended_at + entry.effect.lingered_for);
     }
   }
@@ -134,7 +135,7 @@ class FairWorld {
     std::vector<const ResolvedFault*> faults = driver_.ActiveFaults();
     // These do their damage when they end.
     std::erase_if(faults, [](const ResolvedFault* fault) {
-      return InfoOf(fault->pinned.kind).at_end;
+      return InfoOf(fault->pinned.kind).takes_effect_at_end;
     });
     if (!faults.empty()) {
       driver_.Withdraw({faults.back()->pinned.id});
@@ -159,8 +160,9 @@ class FairWorld {
          deployment_.workload().Calls().ByKindSince(from)) {
       if (required_.WaiverOf(stream)) continue;
       const reports::Interval ever{0, window.to_ns};
-      reports::Tally tally = calls.Completed(window);
-      tally.all += calls.Pending(ever).all - calls.Completed(ever).all;
+      reports::Tally tally = calls.TallyCompleted(window);
+      tally.all +=
+          calls.TallyPending(ever).all - calls.TallyCompleted(ever).all;
       const bool all_failed = tally.all > 0 && tally.ok == 0;
       if (FailsTooOften(tally, faults_remain()) || (all_failed && last)) {
         return FairRerun{FairRerun::kStuck, stream, window, tally};

@@ -45,14 +45,14 @@ struct Halt {
   std::vector<std::string> stack{};  // the top frames, the innermost first
   // The templates (see LogTemplate) of what the node has printed since its last
   // start.
-  std::vector<std::string> output{};
+  std::vector<std::string> log_templates{};
   // Its data is intact, but has entries that the other replicas have lost.
-  bool diverged = false;
+  bool data_diverged = false;
   bool disk_was_full = false;  // at this time or earlier
   // A process died of a signal such as SIGSEGV, or of memory corruption. Unlike
   // an exit or an abort, that is never a deliberate reaction to a damaged disk.
-  bool faulted = false;
-  // With `faulted`: a sanitizer has found an error. The process may still run.
+  bool crashed = false;
+  // With `crashed`: a sanitizer has found an error. The process may still run.
   bool is_sanitizer_report = false;
   // It is known that none of the node's disk calls has failed since its program
   // started. Errors of an earlier process do not explain this halt.

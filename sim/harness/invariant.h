@@ -19,7 +19,7 @@ inline constexpr char kStateTraceEvent[] = "node.state";
 struct Invariant {
   Rule rule;  // one of the kind RuleKind::kInvariant
   std::string name;
-  std::uint64_t held = 0;  // how often its condition was true
+  std::uint64_t times_held = 0;  // how often its condition was true
 
   struct Failure {
     Nanos at = 0;   // counts from the start of the load

@@ -25,14 +25,14 @@ constexpr int kMaxLateRestarts = 2;
 
 // The waiver that covers most of an outage which no single period contains.
 // `otherwise` stands for the periods without one.
-std::optional<Waiver> MainWaiver(const std::vector<Period>& periods,
+std::optional<Waiver> MainWaiver(const std::vector<ServicePeriod>& periods,
                                  const Stream& stream, const Interval& time,
                                  std::optional<Waiver> otherwise) {
   std::map<std::optional<Waiver>, Nanos> lengths;
-  for (const Period& period : periods) {
+  for (const ServicePeriod& period : periods) {
     const Nanos both = std::min(period.time.to_ns, time.to_ns) -
                        std::max(period.time.from_ns, time.from_ns);
-    const std::optional<Waiver> waiver = period.required.WaiverOf(stream);
+    const std::optional<Waiver> waiver = period.requirement.WaiverOf(stream);
     lengths[waiver ? waiver : otherwise] += std::max<Nanos>(both, 0);
   }
   return std::ranges::max_element(lengths, {},
@@ -51,11 +51,11 @@ Liveness::Liveness(Testbed* testbed, Deployment* deployment)
       has_fair_world_(TraitsOf(testbed->scenario).white_box),
       periods_(testbed, deployment) {
   facts_.recovery_time = policy_.recovery_time;
-  facts_.recovery_setting = policy_.setting;
+  facts_.recovery_setting = policy_.recovery_setting;
 }
 
 void Liveness::Poll() {
-  if (!stopped_) periods_.Poll();
+  if (!clients_stopped_) periods_.Poll();
 }
 
 // ---- the stages in which the clients keep running ----
@@ -63,11 +63,12 @@ void Liveness::Poll() {
 void Liveness::BeginStage() {
   Poll();
   stage_began_ = next_stage_poll_ = now();
-  served_ = false;
+  all_streams_served_ = false;
   // If nothing has happened lately, the last calls of the load count, too.
-  facts_.served_since = stopped_ ? now()
-                                 : std::clamp(periods_.stable_since(),
-                                              now() - kSampleWindow, now());
+  facts_.served_since =
+      clients_stopped_
+          ? now()
+          : std::clamp(periods_.stable_since(), now() - kSampleWindow, now());
 }
 
 void Liveness::RestartNodes() {
@@ -80,21 +81,21 @@ void Liveness::RestartNodes() {
 std::set<Stream> Liveness::UnservedStreams() const {
   const Nanos since = facts_.served_since;
   std::set<Stream> streams;
-  for (const auto& [stream, calls] : workload_.Calls().Since(since)) {
+  for (const auto& [stream, calls] : workload_.Calls().ByStreamSince(since)) {
     bool served = calls.AllSucceeded();
     for (Nanos at = since; !served && at + kSampleWindow <= now();
          at += kSampleWindow) {
-      served = calls.Served({at, at + kSampleWindow});
+      served = calls.MostCallsAnswered({at, at + kSampleWindow});
     }
     if (!served) streams.insert(stream);
   }
   return streams;
 }
 
-CallsByStream Liveness::RequiredCalls(const Period& period) const {
+CallsByStream Liveness::RequiredCalls(const ServicePeriod& period) const {
   CallsByStream calls = workload_.Calls().ByKindSince(period.time.from_ns);
   std::erase_if(calls, [&](const auto& one) {
-    return period.required.WaiverOf(one.first).has_value();
+    return period.requirement.WaiverOf(one.first).has_value();
   });
   return calls;
 }
@@ -114,53 +115,54 @@ bool Liveness::CheckReadiness() {
 }
 
 Nanos Liveness::StageDeadline() const {
-  const Period& period = periods_.current();
-  const Nanos time = period.required.recovery_time;
+  const ServicePeriod& period = periods_.current();
+  const Nanos time = period.requirement.recovery_time;
   const Nanos latest = std::max(stage_began_, periods_.stable_since()) +
                        kMaxRecoveryPeriods * time;
   return std::min(
-      latest, std::max({stage_began_, period.time.from_ns, down_at_}) + time);
+      latest,
+      std::max({stage_began_, period.time.from_ns, last_down_at_}) + time);
 }
 
 bool Liveness::IsDown() const {
   const Interval latest{now() - policy_.grace, now()};
   return absl::c_any_of(RequiredCalls(periods_.current()), [&](auto& one) {
-    const reports::Tally pending = one.second.Pending(latest);
+    const reports::Tally pending = one.second.TallyPending(latest);
     return pending.all > 0 && pending.ok == 0;
   });
 }
 
 // Only a fault-free time can be compared with a fault-free run.
-bool Liveness::MeasuresRate() const {
-  return rate_.has_value() && periods_.current().fault_free;
+bool Liveness::IsMeasuringSuccessRate() const {
+  return success_rate_.has_value() && periods_.current().fault_free;
 }
 
 bool Liveness::HasRecovered() {
-  if (!rate_) return true;
-  const Period& period = periods_.current();
+  if (!success_rate_) return true;
+  const ServicePeriod& period = periods_.current();
   const CallsByStream calls = RequiredCalls(period);
-  if (calls.empty() && !period.required.waivers.empty()) return true;
-  const Nanos watched = period.time.from_ns + period.required.recovery_time;
+  if (calls.empty() && !period.requirement.waivers.empty()) return true;
+  const Nanos watched = period.time.from_ns + period.requirement.recovery_time;
   const bool early =
       now() < watched && watched - stage_began_ <= policy_.max_observation_time;
   if (testbed_.has_short_ending()) {
-    if (early) facts_.skipped_until = watched;
+    if (early) facts_.full_ending_until = watched;
     return true;
   }
   if (early) return false;
-  if (!MeasuresRate() || period.required.waiver) return true;
+  if (!IsMeasuringSuccessRate() || period.requirement.waiver) return true;
   facts_.rate_measured =
-      rate_->LooksRecovered(calls, {period.time.from_ns, now()});
+      success_rate_->LooksRecovered(calls, {period.time.from_ns, now()});
   return facts_.rate_measured;
 }
 
 Nanos Liveness::GracePeriod(bool ready) const {
-  const Period& period = periods_.current();
+  const ServicePeriod& period = periods_.current();
   if (!healed_ || !period.fault_free) return 0;
   if (!ready) return policy_.max_grace;
   const CallsByStream calls = RequiredCalls(period);
   if (calls.empty()) return 0;
-  const Interval judged{period.time.from_ns + period.required.recovery_time,
+  const Interval judged{period.time.from_ns + period.requirement.recovery_time,
                         now()};
   // A rerun in a fair world does not depend on the number of outages.
   const bool conclusive = IsConclusive(calls, judged) &&
@@ -169,7 +171,7 @@ Nanos Liveness::GracePeriod(bool ready) const {
 }
 
 bool Liveness::StageIsOver() {
-  if (stopped_) return true;
+  if (clients_stopped_) return true;
   const bool ready =
       !healed_ || CheckReadiness() ||
       (!testbed_.scenario.expect.nodes_recover && now() >= StageDeadline());
@@ -178,20 +180,21 @@ bool Liveness::StageIsOver() {
   }
   if (now() < next_stage_poll_) return false;
   const Nanos since = facts_.served_since;
-  served_ =
-      served_ || (now() >= since + kSampleWindow && UnservedStreams().empty() &&
-                  !workload_.Calls().SucceededSince(since).empty());
+  all_streams_served_ =
+      all_streams_served_ ||
+      (now() >= since + kSampleWindow && UnservedStreams().empty() &&
+       !workload_.Calls().SucceededSince(since).empty());
   // Long waits need no fine resolution, and each look reads the history.
   const bool late = now() >= StageDeadline();
-  next_stage_poll_ =
-      now() + (served_ || late ? kSampleWindow : kStagePollInterval);
-  if (served_ && ready && HasRecovered()) return true;
-  if (has_fair_world_ && (late || down_at_ > stage_began_) && IsDown()) {
-    down_at_ = now();
+  next_stage_poll_ = now() + (all_streams_served_ || late ? kSampleWindow
+                                                          : kStagePollInterval);
+  if (all_streams_served_ && ready && HasRecovered()) return true;
+  if (has_fair_world_ && (late || last_down_at_ > stage_began_) && IsDown()) {
+    last_down_at_ = now();
   }
   if (!late || now() < StageDeadline() + GracePeriod(ready)) return false;
   stage_timeouts_.push_back(now());
-  facts_.gave_up |= !served_;
+  facts_.gave_up |= !all_streams_served_;
   return true;
 }
 
@@ -200,13 +203,13 @@ void Liveness::RunUnderPermanentFaults() {
     return;
   }
   BeginStage();
-  if (periods_.current().required.waiver) return;
+  if (periods_.current().requirement.waiver) return;
   testbed_.loop.RunUntil(kNever, [this] { return StageIsOver(); });
   ServiceProber* const patient = workload_.service_prober();
-  if (testbed_.loop.over() || patient == nullptr) return;
+  if (testbed_.loop.has_ended_early() || patient == nullptr) return;
   std::set<Stream> doubtful = UnservedStreams();
   std::erase_if(doubtful, [this](const Stream& stream) {
-    return periods_.current().required.WaiverOf(stream).has_value();
+    return periods_.current().requirement.WaiverOf(stream).has_value();
   });
   if (doubtful.empty()) return;
   StopClients();
@@ -215,29 +218,29 @@ void Liveness::RunUnderPermanentFaults() {
     std::optional<UnservedRequest> unserved = patient->SendRequest(stream);
     if (!unserved) continue;
     periods_.Poll();  // more nodes may have failed meanwhile
-    if (const auto waiver = periods_.current().required.WaiverOf(stream)) {
-      unserved->waived = Waived{*waiver};
+    if (const auto waiver = periods_.current().requirement.WaiverOf(stream)) {
+      unserved->waived = DetailedWaiver{*waiver};
     }
     unserved->under_faults = true;
-    facts_.unserved.push_back(*std::move(unserved));
+    facts_.unserved_requests.push_back(*std::move(unserved));
     return;
   }
 }
 
-void Liveness::RunHealed() {
+void Liveness::RunRecoveryStage() {
   const Nanos last_failures = deployment_.HealFaults();
-  if (testbed_.loop.over()) return;
-  facts_.healed = last_restart_ = now();
+  if (testbed_.loop.has_ended_early()) return;
+  facts_.healed_at = last_restart_ = now();
   healed_ = true;
   RestartNodes();
   BeginStage();
   const auto first_fault =
       absl::c_find_if(periods_.all(), [](auto& p) { return p.after_fault; });
-  if (first_fault != periods_.all().end() && !stopped_) {
-    rate_.emplace(workload_.Calls().ByKindSince(0), first_fault->time.from_ns,
-                  testbed_.result.load_ended,
-                  LoadCurve(&testbed_.scenario.workload),
-                  policy_.compares_throughput);
+  if (first_fault != periods_.all().end() && !clients_stopped_) {
+    success_rate_.emplace(workload_.Calls().ByKindSince(0),
+                          first_fault->time.from_ns, testbed_.result.load_ended,
+                          LoadCurve(&testbed_.scenario.workload),
+                          policy_.compares_throughput);
   }
   RunLoop& loop = testbed_.loop;
   int late_restarts = 0;
@@ -245,16 +248,16 @@ void Liveness::RunHealed() {
     return late_restarts < kMaxLateRestarts && deployment_.AwaitsRestart();
   };
   const auto over = [&] { return restart_due() || StageIsOver(); };
-  if (!loop.RunUntil(last_failures, over) && !loop.over()) {
+  if (!loop.RunUntil(last_failures, over) && !loop.has_ended_early()) {
     RestartNodes();
     loop.RunUntil(kNever, over);
   }
-  while (!loop.over() && restart_due()) {
+  while (!loop.has_ended_early() && restart_due()) {
     ++late_restarts;
     RestartNodes();
     loop.RunUntil(kNever, over);
   }
-  if (!loop.over()) {
+  if (!loop.has_ended_early()) {
     NoteUnreadyNodes();
     if (workload_.service_prober() == nullptr) NoteUnservedStreams();
   }
@@ -267,11 +270,12 @@ void Liveness::NoteUnreadyNodes() {
     facts_.nodes_checked += why.has_value();
     const auto seen = unready_.find(node);
     if (!why || seen == unready_.end()) continue;
-    seen->second.late = why->empty();
-    if (!seen->second.late || seen->second.waited > policy_.recovery_time) {
-      UnreadyNode& unready = facts_.unready.emplace_back(seen->second);
+    seen->second.became_ready_late = why->empty();
+    if (!seen->second.became_ready_late ||
+        seen->second.waited > policy_.recovery_time) {
+      UnreadyNode& unready = facts_.unready_nodes.emplace_back(seen->second);
       if (const std::size_t relapses = readiness_[node].relapses) {
-        unready.late = false;
+        unready.became_ready_late = false;
         unready.why =
             absl::StrCat("was ready, but stopped ", Pluralize(relapses, "time"),
                          "; it ", unready.why);
@@ -285,23 +289,24 @@ void Liveness::NoteUnservedStreams() {
   const CallsView view = workload_.Calls();
   const Nanos since = facts_.served_since;
   std::vector<UnservedRequest> unserved;
-  const CallsByStream streams = view.Since(since);
+  const CallsByStream streams = view.ByStreamSince(since);
   for (const auto& [stream, calls] : streams) {
-    if (served_ || calls.Pending({since, now() + 1}).ok > 0) continue;
+    if (all_streams_served_ || calls.TallyPending({since, now() + 1}).ok > 0)
+      continue;
     unserved.push_back({stream, now() - since, view.LastError(stream)});
   }
   // Clients that have given up show nothing about the servers.
   if (!unserved.empty() && workload_.Finished()) return;
-  facts_.probed = !streams.empty();
-  facts_.unserved = std::move(unserved);
+  facts_.all_requests_probed = !streams.empty();
+  facts_.unserved_requests = std::move(unserved);
 }
 
 void Liveness::StopClients() {
-  if (std::exchange(stopped_, true)) return;
-  facts_.clients_stopped = now();
+  if (std::exchange(clients_stopped_, true)) return;
+  facts_.clients_stopped_at = now();
   workload_.Stop();
   FindOutages();
-  if (rate_ && !testbed_.has_short_ending()) FindSuspects();
+  if (success_rate_ && !testbed_.has_short_ending()) FindSuspectedOutages();
 }
 
 // ---- outages ----
@@ -314,25 +319,25 @@ bool Liveness::LastedToTheEnd(const Interval& time) const {
 }
 
 void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
-  const std::vector<Period>& periods = periods_.all();
+  const std::vector<ServicePeriod>& periods = periods_.all();
   const Interval all{0, now()};
   const std::size_t known = facts_.outages.size();
-  for (const Period& period : periods) {
-    const Nanos allowed = period.required.recovery_time;
-    const std::optional<Waiver> waiver = period.required.WaiverOf(stream);
-    if (!waiver && calls.Pending(period.time).all > 0) {
-      facts_.longest_required =
-          std::max(facts_.longest_required,
+  for (const ServicePeriod& period : periods) {
+    const Nanos allowed = period.requirement.recovery_time;
+    const std::optional<Waiver> waiver = period.requirement.WaiverOf(stream);
+    if (!waiver && calls.TallyPending(period.time).all > 0) {
+      facts_.longest_required_service =
+          std::max(facts_.longest_required_service,
                    period.time.length() - allowed + facts_.recovery_time);
     }
     for (const Interval& time : calls.Outages(period.time, allowed)) {
       facts_.outages.push_back(
           {.stream = stream,
            .time = time,
-           .calls = calls.Pending(time),
+           .calls = calls.TallyPending(time),
            .recovery_time = allowed,
            .waiver = waiver,
-           .open = LastedToTheEnd(time),
+           .lasted_to_end = LastedToTheEnd(time),
            .follows_fault = period.after_fault && period.fault_free &&
                             time.from_ns - period.time.from_ns < allowed / 4});
     }
@@ -343,7 +348,7 @@ void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
         has_fair_world_ ? std::nullopt : std::optional(Waiver::kFaultsGoOn);
     for (const Interval& time : calls.Outages(all, facts_.recovery_time)) {
       facts_.outages.push_back(
-          {stream, time, calls.Pending(time), facts_.recovery_time,
+          {stream, time, calls.TallyPending(time), facts_.recovery_time,
            MainWaiver(periods, stream, time, otherwise), LastedToTheEnd(time)});
     }
   }
@@ -355,19 +360,19 @@ void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
 
 void Liveness::FindOutages() {
   if (now() < facts_.recovery_time) return;
-  for (const auto& [stream, calls] : workload_.Calls().Since(0)) {
+  for (const auto& [stream, calls] : workload_.Calls().ByStreamSince(0)) {
     FindOutagesOf(stream, calls);
   }
   if (!facts_.outages.empty()) return;
   // Successful puts must not hide that every compare-and-set fails.
   for (const auto& [stream, calls] : workload_.Calls().ByKindSince(0)) {
-    if (stream.request < Request::kGet) FindOutagesOf(stream, calls);
+    if (stream.request < RequestKind::kGet) FindOutagesOf(stream, calls);
   }
 }
 
-void Liveness::FindSuspects() {
-  for (const Period& period : periods_.all()) {
-    const Nanos allowed = period.required.recovery_time;
+void Liveness::FindSuspectedOutages() {
+  for (const ServicePeriod& period : periods_.all()) {
+    const Nanos allowed = period.requirement.recovery_time;
     const Interval judged{period.time.from_ns + allowed, period.time.to_ns};
     const bool comparable = period.fault_free || has_fair_world_;
     if (!comparable || !period.after_fault || judged.length() <= 0) continue;
@@ -380,15 +385,15 @@ void Liveness::FindSuspects() {
              outage.time.to_ns > judged.from_ns;
     };
     if (absl::c_any_of(facts_.outages, overlaps)) continue;
-    for (Outage& suspect : rate_->Suspects(calls, judged)) {
+    for (Outage& suspect : success_rate_->SuspectedOutages(calls, judged)) {
       suspect.under_faults = !period.fault_free;
       if (suspect.under_faults &&
           !FailsTooOften(suspect.calls, /*faults_remain=*/true)) {
         continue;
       }
       suspect.recovery_time = allowed;
-      suspect.open = LastedToTheEnd(judged);
-      suspects_.push_back(std::move(suspect));
+      suspect.lasted_to_end = LastedToTheEnd(judged);
+      suspected_outages_.push_back(std::move(suspect));
     }
   }
 }

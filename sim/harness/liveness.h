@@ -39,12 +39,14 @@ class Liveness {
   // The stage with the permanent faults; does nothing if there are none.
   void RunUnderPermanentFaults();
   // Heals the faults, restarts nodes, and waits for the recovery.
-  void RunHealed();
+  void RunRecoveryStage();
   // Stops the clients, and finds the outages. Later calls do nothing.
   void StopClients();
 
   // Times of degraded service that a rerun has yet to confirm.
-  const std::vector<Outage>& suspects() const { return suspects_; }
+  const std::vector<Outage>& suspected_outages() const {
+    return suspected_outages_;
+  }
 
  private:
   Nanos now() const { return testbed_.world.scenario_now(); }
@@ -53,14 +55,14 @@ class Liveness {
   // The streams that have requests, but were not served in this stage.
   std::set<Stream> UnservedStreams() const;
   // The calls of the streams that must be served in `period`, by kind.
-  CallsByStream RequiredCalls(const Period& period) const;
+  CallsByStream RequiredCalls(const ServicePeriod& period) const;
   // Returns true if every node is ready, and notes those that are not.
   bool CheckReadiness();
   // When the system has had its recovery time.
   Nanos StageDeadline() const;
   // True if some required stream has not been answered lately.
   bool IsDown() const;
-  bool MeasuresRate() const;
+  bool IsMeasuringSuccessRate() const;
   bool HasRecovered();
   // How long to wait beyond StageDeadline.
   Nanos GracePeriod(bool ready) const;
@@ -70,7 +72,7 @@ class Liveness {
   bool LastedToTheEnd(const reports::Interval& time) const;
   void FindOutagesOf(const Stream& stream, const StreamCalls& calls);
   void FindOutages();
-  void FindSuspects();
+  void FindSuspectedOutages();
 
   Testbed& testbed_;
   Deployment& deployment_;
@@ -79,15 +81,17 @@ class Liveness {
   const RecoveryPolicy policy_;
   const bool has_fair_world_;  // see fair_world.h
   ServicePeriods periods_;
-  std::optional<SuccessRate> rate_;  // once healed, if there was a fault
+  // Once healed, if there was a fault.
+  std::optional<SuccessRate> success_rate_;
   bool healed_ = false;
-  bool stopped_ = false;
+  bool clients_stopped_ = false;
   // Each stream has been served for a moment in this stage.
-  bool served_ = false;
+  bool all_streams_served_ = false;
   Nanos stage_began_ = 0;
   Nanos last_restart_ = 0;  // or when the faults were healed
   Nanos next_stage_poll_ = 0;
-  Nanos down_at_ = -1;  // when the service was last down after its deadline
+  // When the service was last down after its deadline.
+  Nanos last_down_at_ = -1;
   std::vector<Nanos> stage_timeouts_;  // when stages ended at their time limit
   struct Readiness {
     bool ready = false;
@@ -95,7 +99,7 @@ class Liveness {
   };
   std::map<NodeId, Readiness> readiness_;
   std::map<NodeId, UnreadyNode> unready_;  // as last seen unready
-  std::vector<Outage> suspects_;
+  std::vector<Outage> suspected_outages_;
 };
 
 }  // namespace wringer::sim

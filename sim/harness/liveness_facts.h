@@ -15,7 +15,7 @@
 
 namespace wringer::sim {
 
-enum class Request : std::uint8_t {
+enum class RequestKind : std::uint8_t {
   kPut,
   kDelete,
   kCas,
@@ -28,14 +28,14 @@ enum class Request : std::uint8_t {
 // one, and for requests that may go to any group.
 struct Stream {
   std::uint32_t group = 0;
-  Request request = Request::kPut;
+  RequestKind request = RequestKind::kPut;
   auto operator<=>(const Stream&) const = default;
 };
 
 // The stream of all writes (Request::kPut) if `stream` is a put, delete or
 // compare-and-set; otherwise `stream` itself.
 inline Stream WithWritesMerged(Stream stream) {
-  if (stream.request < Request::kGet) stream.request = Request::kPut;
+  if (stream.request < RequestKind::kGet) stream.request = RequestKind::kPut;
   return stream;
 }
 
@@ -59,11 +59,11 @@ struct FairRerun {
 // calls during an election do.
 struct FailureStreaks {
   std::uint64_t count = 0;
-  std::uint64_t squares = 0;  // the sum of the squares of their lengths
+  std::uint64_t sum_of_squares = 0;  // the sum of the squares of their lengths
 
   void Add(std::uint64_t length) {
     count += length > 0;
-    squares += length * length;
+    sum_of_squares += length * length;
   }
 };
 
@@ -86,44 +86,47 @@ struct Outage {
   Nanos recovery_time = 0;
   std::optional<Waiver> waiver{};  // unset: the system had to serve
   // It lasted until the liveness phase gave up waiting for it.
-  bool open = false;
+  bool lasted_to_end = false;
   Kind kind = Kind::kDown;
   // It began with a fault that had ended when `time` begins.
   bool follows_fault = false;
-  reports::Tally control{};  // unless kDown: the control run, if there was one
+  // Unless kDown: the control run, if there was one.
+  reports::Tally control_run_calls{};
   // Set if faults seemed to waive the outage, but a rerun showed that it
   // remains without them: their ids, or "the later load bursts".
-  std::vector<std::string> remains_without{};
+  std::vector<std::string> ruled_out_faults{};
   // An outage may include a few last responses at its start. This is the time
   // of the last of them, if there are any.
   Nanos last_response = 0;
   bool under_faults = false;  // unless kDown: a fault was active
-  std::optional<FairRerun> fair{};
+  std::optional<FairRerun> fair_rerun{};
   // No rerun has shown more than poor performance, which is no violation.
-  bool slow = false;
-  FailureStreaks runs{};      // for kErrors
+  bool only_poor_performance = false;
+  FailureStreaks failure_streaks{};  // for kErrors
   Nanos longest_silence = 0;  // for kSlow: the longest time without a response
 
-  bool stuck() const { return fair && fair->result == FairRerun::kStuck; }
+  bool stuck() const {
+    return fair_rerun && fair_rerun->result == FairRerun::kStuck;
+  }
 };
 
 // A request that got no successful response after the faults.
 struct UnservedRequest {
   Stream stream;
   Nanos waited = 0;
-  std::string error{};             // of its last attempt; may be empty
-  std::optional<Waived> waived{};  // unset: the design had to answer
-  bool under_faults = false;       // permanent faults were still in force
-  NodeId node{};                   // set if only this node was asked
-  std::string key{};               // set if only this key was requested
+  std::string error{};                     // of its last attempt; may be empty
+  std::optional<DetailedWaiver> waived{};  // unset: the design had to answer
+  bool under_faults = false;  // permanent faults were still in force
+  NodeId node{};              // set if only this node was asked
+  std::string key{};          // set if only this key was requested
 };
 
 // A node that did not return to service after the faults, or did so too late.
 struct UnreadyNode {
-  NodeId node;        // kNoNode: the system as a whole
-  std::string why;    // "does not listen on port 80"
-  Nanos waited = 0;   // since the faults were healed
-  bool late = false;  // it did become ready, after `waited`
+  NodeId node;                     // kNoNode: the system as a whole
+  std::string why;                 // "does not listen on port 80"
+  Nanos waited = 0;                // since the faults were healed
+  bool became_ready_late = false;  // it did become ready, after `waited`
 };
 
 // A server process that was blocked at the end of a run that did not recover.
@@ -135,7 +138,7 @@ struct BlockedProcess {
 // How one node, or the whole system, served a single client.
 struct NodeSample {
   NodeId node{};  // kNoNode: the client chose its server
-  Request request = Request::kGet;
+  RequestKind request = RequestKind::kGet;
   // Set if the node refused the final read of this key, which is then what the
   // sample reads. "" stands for all accounts.
   std::optional<std::string> key{};
@@ -144,8 +147,8 @@ struct NodeSample {
   Nanos at = 0;       // when the sample ended
   // It has one call, and only shows whether the node serves at all. Roles may
   // move, so only the number of such nodes is compared.
-  bool counted = false;
-  FailureStreaks runs{};
+  bool is_single_call_probe = false;
+  FailureStreaks failure_streaks{};
 };
 
 struct FinalReadFacts {
@@ -158,18 +161,18 @@ struct FinalReadFacts {
   // If the nodes were read one by one: those that served the keys, those that
   // only sent the client to them, and those that refused.
   std::vector<NodeId> read_from{};
-  std::vector<NodeId> redirecting{};
-  std::vector<NodeId> refusing{};
-  StringSet refusals{};  // their errors, if known
+  std::vector<NodeId> redirecting_nodes{};
+  std::vector<NodeId> refusing_nodes{};
+  StringSet refusal_errors{};  // their errors, if known
 };
 
 // What happened when nodes were paused in turn, after the final reads.
 struct NodeLossFacts {
-  std::vector<NodeId>
-      required{};  // the system must serve without each of these
-  // It did so without the first `tolerated`. Unless it is `unserved` without
-  // the next one, the others were not stopped.
-  std::size_t tolerated = 0;
+  // The system must serve without each of these.
+  std::vector<NodeId> nodes_to_tolerate{};
+  // It did so without the first `tolerated_count`. Unless it is
+  // `unserved_requests` without the next one, the others were not stopped.
+  std::size_t tolerated_count = 0;
   std::optional<UnservedRequest> unserved{};
 };
 
@@ -184,16 +187,16 @@ struct BackgroundWork {
 struct LivenessFacts {
   // When the last faults were healed. It is after the end of the load if some
   // were permanent.
-  Nanos healed = 0;
-  Nanos clients_stopped = 0;
+  Nanos healed_at = 0;
+  Nanos clients_stopped_at = 0;
   // In a short ending: until when a full one would have kept the clients
   // running at least; 0 if no longer.
-  Nanos skipped_until = 0;
+  Nanos full_ending_until = 0;
   // The longest time in which the faults did not change, and the design had to
   // serve. If it is below `recovery_time`, availability was not tested.
-  Nanos longest_required = 0;
+  Nanos longest_required_service = 0;
   Nanos recovery_time = 0;       // when no node is silent
-  std::string recovery_setting;  // see RecoveryPolicy::setting
+  std::string recovery_setting;  // see RecoveryPolicy::recovery_setting
   std::vector<Outage> outages;
   // Why the system did not start, if a fault during its first start is the
   // cause. The run then has no load.
@@ -206,22 +209,23 @@ struct LivenessFacts {
   // with the fault-free one.
   bool rate_measured = false;
   std::size_t nodes_checked = 0;  // for readiness
-  std::vector<UnreadyNode> unready;
+  std::vector<UnreadyNode> unready_nodes;
   // Samples with errors or high latency after the faults. The control run moves
-  // those that are worse than without faults to `unready`.
+  // those that are worse than without faults to `unready_nodes`.
   std::vector<NodeSample> suspect_nodes;
   FinalReadFacts final_reads;
   NodeLossFacts node_loss;
   // True if every kind of request was answered after the faults, or is in
-  // `unserved`.
-  bool probed = false;
-  std::vector<UnservedRequest> unserved;
-  std::vector<BlockedProcess> blocked;  // only of programs with one thread
+  // `unserved_requests`.
+  bool all_requests_probed = false;
+  std::vector<UnservedRequest> unserved_requests;
+  // Only of programs with one thread.
+  std::vector<BlockedProcess> blocked_processes;
   // The result of the control run. Set only if an outage has no waiver, is not
   // just slow, and the ServiceProber was served.
   std::optional<bool> served_without_faults;
   std::vector<Rule> work_seen;  // the kinds of background work that occurred
-  std::vector<BackgroundWork> unfinished;
+  std::vector<BackgroundWork> unfinished_work;
   // The keys that undecided transactions still lock at the end, ascending.
   std::vector<std::string> locked_keys;
 };

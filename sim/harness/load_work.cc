@@ -4,25 +4,25 @@
 
 namespace wringer::sim {
 
-LoadWork LoadWork::Since(const LoadWork& before) const {
+LoadCounters LoadCounters::Since(const LoadCounters& before) const {
   const auto subtract = [](auto* from, auto amount) {
     *from -= std::min(*from, amount);
   };
-  LoadWork work = *this;
+  LoadCounters work = *this;
   for (const auto count :
-       {&LoadWork::operations, &LoadWork::writes,
-        &LoadWork::value_bytes_written, &LoadWork::messages,
-        &LoadWork::message_bytes, &LoadWork::syncs,
-        &LoadWork::file_bytes_written, &LoadWork::device_bytes_written,
-        &LoadWork::device_bytes_read, &LoadWork::device_requests,
-        &LoadWork::engine_bytes_written, &LoadWork::cache_hits,
-        &LoadWork::cache_misses}) {
+       {&LoadCounters::operations, &LoadCounters::writes,
+        &LoadCounters::value_bytes_written, &LoadCounters::messages,
+        &LoadCounters::message_bytes, &LoadCounters::syncs,
+        &LoadCounters::file_bytes_written, &LoadCounters::device_bytes_written,
+        &LoadCounters::device_bytes_read, &LoadCounters::device_requests,
+        &LoadCounters::engine_bytes_written, &LoadCounters::cache_hits,
+        &LoadCounters::cache_misses}) {
     subtract(&(work.*count), before.*count);
   }
-  subtract(&work.time, before.time);
+  subtract(&work.elapsed, before.elapsed);
   subtract(&work.device_read_time, before.device_read_time);
-  for (const auto& [instance, earlier] : before.busy) {
-    subtract(&work.busy[instance], earlier);
+  for (const auto& [instance, earlier] : before.busy_time) {
+    subtract(&work.busy_time[instance], earlier);
   }
   return work;
 }

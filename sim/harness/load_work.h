@@ -22,8 +22,8 @@ enum class Resource : std::uint8_t {
 };
 
 // Counters since the start of the run, or the difference of two such moments.
-struct LoadWork {
-  Nanos time = 0;
+struct LoadCounters {
+  Nanos elapsed = 0;
   std::uint64_t operations = 0;           // successful
   std::uint64_t writes = 0;               // acknowledged
   std::uint64_t value_bytes_written = 0;  // by them, except transactions
@@ -43,10 +43,10 @@ struct LoadWork {
   std::uint64_t cache_misses = 0;
   // How long each instance of a resource was busy. The number only tells the
   // instances apart.
-  std::map<std::pair<Resource, std::uint64_t>, Nanos> busy{};
+  std::map<std::pair<Resource, std::uint64_t>, Nanos> busy_time{};
 
   // The work since `before`. A counter that was reset in between gives 0.
-  LoadWork Since(const LoadWork& before) const;
+  LoadCounters Since(const LoadCounters& before) const;
 };
 
 }  // namespace wringer::sim

@@ -62,19 +62,19 @@ struct RunOptions {
   std::function<void(NodeId node, Slice call, Slice file,
                      std::optional<Nanos> at)>
       on_site;
-  bool oracles = true;
+  bool enables_oracles = true;
   // Fills in the parts of RunMetrics that only comparisons need. Does not
   // change the run.
   bool measures_usage = false;
-  SystemData own;  // options that only this system has
+  SystemData system_options;  // options that only this system has
   // For self-tests: faults of this kind do nothing, and the ledger must show
   // that.
-  std::optional<FaultKind> inert;
+  std::optional<FaultKind> disabled_fault_kind;
   // Printed together with the seed when a WR_CHECK fails.
   std::string replay_line;
   // Fiber stacks that consecutive runs can reuse. Null: the run allocates its
   // own.
-  fiber::StackSlabCache* stacks = nullptr;
+  fiber::StackSlabCache* stack_cache = nullptr;
   // Called when a WR_CHECK fails, after its message is printed and before the
   // abort.
   void (*on_check_failed)(void* object, const std::string& what) = nullptr;
@@ -93,7 +93,7 @@ enum class RunEnd : std::uint8_t {
 struct RunMetrics {
   // From the end of start-up to the end of the load, or until the clients had
   // finished their operations.
-  LoadWork load;
+  LoadCounters load;
   bool finished_early = false;  // they did so before the end of the load
   // The longest time that a restarted replica needed to catch up; unset if none
   // did.
@@ -110,14 +110,14 @@ struct RunMetrics {
 struct RunResult {
   std::uint64_t seed = 0;
   std::uint64_t digest = 0;
-  std::vector<DigestMark> digest_marks;
+  std::vector<DigestCheckpoint> digest_marks;
   std::uint64_t events = 0;
-  RunEnd end = RunEnd::kCompleted;
+  RunEnd end_reason = RunEnd::kCompleted;
   // Duration of boot and preload. `load_ended` and the times in the scenario,
   // the history, the ledger and the findings count from the end of the preload.
   Nanos load_began = 0;
   Nanos load_ended = 0;
-  Nanos ended = 0;  // simulated time since the boot
+  Nanos ended_at = 0;  // simulated time since the boot
   // How long the replicas needed to become equal after the clients stopped, or
   // after a late write. Unset: they were never equal while the clients were
   // idle.
@@ -125,43 +125,43 @@ struct RunResult {
   LivenessFacts liveness;
   // Nodes that failed permanently when the load ended; empty if all were
   // healed.
-  std::vector<NodeId> lost;
+  std::vector<NodeId> lost_nodes;
   // Nodes that halted permanently because a fault damaged their disks. The
   // cluster need not wait for them.
-  std::vector<NodeId> refusing;
+  std::vector<NodeId> halted_by_corruption;
   // What even the reader of a sweep's PASS should know: "api exited and was
   // restarted". The sweep counts equal texts, so they have no numbers.
   std::vector<std::string> caveats;
   // Set for kStuck: what the run waited for in vain, and for how long.
   std::string stuck_on;
-  Nanos waited = 0;
+  Nanos stuck_wait_time = 0;
   // Set for kStuck: the cluster was still making progress on the load's work.
-  bool still_busy = false;
+  bool still_making_progress = false;
   // Set for kStuck: the replicas agree, and only locks or a move are left.
-  bool only_work_left = false;
+  bool only_locks_or_move_left = false;
   // "n1 considers n3 dead": a failure detector kept suspecting a healthy node.
   // Empty if this did not happen, or if no detector runs.
   std::string false_suspicion;
   bool detectors_checked = false;
   // Set for kStuck if the design need not recover from these faults.
-  std::optional<Waived> stuck_waived;
+  std::optional<DetailedWaiver> stuck_waiver;
   // The final version of each key that transactions use, if it is known.
   std::map<reports::KeyId, reports::Tag> txn_versions;
 
-  SystemData own;  // results that only this system has
+  SystemData system_results;  // results that only this system has
 
   // Which group owned which keys, and since when. One table with one shard if
   // the cluster has one group.
-  std::vector<TimestampedShardMap> shards;
+  std::vector<TimestampedShardMap> shard_map_history;
   // The members of each group at first, and then every change. Empty without
   // shards.
-  std::vector<TimestampedMembers> members;
+  std::vector<TimestampedMembers> membership_history;
 
   // Includes faults, node events and the final state. Seal() has been called.
   reports::History history;
   Ledger ledger;
-  std::vector<Finding> findings;
-  OracleUses oracle_uses;
+  std::vector<OracleViolation> findings;
+  RuleCheckStatuses oracle_uses;
   std::vector<Invariant> invariants;  // the failed ones first, by time
   RunMetrics metrics;
   NodeCurves curves;
@@ -169,7 +169,8 @@ struct RunResult {
   // was executed.
   std::vector<std::pair<Mark, std::uint64_t>> marks;
   std::vector<std::pair<Mutant, std::uint64_t>> mutants;
-  std::vector<std::string> defects;  // calls by code of a node that was down
+  // Calls by code of a node that was down.
+  std::vector<std::string> calls_from_down_nodes;
   std::vector<Halt> halts;
   LogSummary log;              // empty unless the nodes are black boxes
   StoredValues stored_values;  // likewise

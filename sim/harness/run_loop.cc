@@ -14,43 +14,46 @@ constexpr int kPollsBetweenTimeChecks = 16;
 }  // namespace
 
 void RunLoop::StartLoad() {
-  if (options_.until) until_ = world_->now() + *options_.until;
+  if (options_.until) stop_at_ = world_->now() + *options_.until;
 }
 
 bool RunLoop::OutOfTime() {
   const std::uint64_t events = world_->events_run();
-  if (events < next_time_check_ && --polls_until_time_check_ > 0) return false;
-  next_time_check_ = events + kEventsBetweenTimeChecks;
+  if (events < next_time_check_event_ && --polls_until_time_check_ > 0)
+    return false;
+  next_time_check_event_ = events + kEventsBetweenTimeChecks;
   polls_until_time_check_ = kPollsBetweenTimeChecks;
   return options_.out_of_time && options_.out_of_time();
 }
 
 bool RunLoop::RunUntil(Nanos deadline, absl::FunctionRef<bool()> done,
                        Nanos poll_interval) {
-  while (!over() && !done()) {
+  while (!has_ended_early() && !done()) {
     if (world_->now() >= deadline) return false;
-    if (until_ && world_->now() >= *until_) {
-      cut_short_ = RunEnd::kStopped;
+    if (stop_at_ && world_->now() >= *stop_at_) {
+      early_end_ = RunEnd::kStopped;
       return false;
     }
     const Nanos next = std::min(
-        {deadline, until_.value_or(deadline), world_->now() + poll_interval});
+        {deadline, stop_at_.value_or(deadline), world_->now() + poll_interval});
     do {
       if (OutOfTime()) {
-        cut_short_ = RunEnd::kWallLimit;
+        early_end_ = RunEnd::kWallLimit;
         return false;
       }
       if (options_.on_progress) options_.on_progress(world_->scenario_now());
-      stop_ = world_->RunUntil(next, kEventsBetweenTimeChecks);
-    } while (stop_ == StopReason::kPaused);
+      stop_reason_ = world_->RunUntil(next, kEventsBetweenTimeChecks);
+    } while (stop_reason_ == StopReason::kPaused);
     // Time passes even if no event is left.
-    if (stop_ == StopReason::kQuiet || stop_ == StopReason::kDeadlock) {
+    if (stop_reason_ == StopReason::kIdle ||
+        stop_reason_ == StopReason::kDeadlock) {
       world_->IdleUntil(next);
     }
     on_poll_();
-    if (stop_ == StopReason::kEventLimit) cut_short_ = RunEnd::kEventLimit;
+    if (stop_reason_ == StopReason::kEventLimit)
+      early_end_ = RunEnd::kEventLimit;
   }
-  return !over();
+  return !has_ended_early();
 }
 
 }  // namespace wringer::sim

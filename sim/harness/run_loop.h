@@ -31,7 +31,7 @@ class RunLoop {
   void StartLoad();
 
   // Runs until `done` returns true or until `deadline`, in the world's time.
-  // Returns true if done. Ends early if over().
+  // Returns true if done. Ends early if has_ended_early().
   bool RunUntil(Nanos deadline, absl::FunctionRef<bool()> done,
                 Nanos poll_interval = kDefaultPollInterval);
   // Like RunUntil, for at most `time` from now.
@@ -43,23 +43,23 @@ class RunLoop {
   }
 
   // Ends the run at the next poll, as RunOptions::until does.
-  void Stop() { cut_short_ = cut_short_.value_or(RunEnd::kStopped); }
+  void Stop() { early_end_ = early_end_.value_or(RunEnd::kStopped); }
   // Undoes Stop.
   void Resume() {
-    if (cut_short_ == RunEnd::kStopped) cut_short_.reset();
+    if (early_end_ == RunEnd::kStopped) early_end_.reset();
   }
   // Ends the run after the current event. For an event that has found
   // RunOptions::out_of_time to be true, or has stopped the run for a debugger.
   void StopNow(RunEnd end) {
-    cut_short_ = cut_short_.value_or(end);
+    early_end_ = early_end_.value_or(end);
     world_->RequestStop();
   }
 
   // Set once a limit of events, of real time or RunOptions::until has ended the
   // run.
-  std::optional<RunEnd> cut_short() const { return cut_short_; }
-  bool over() const { return cut_short_.has_value(); }
-  StopReason stop() const { return stop_; }
+  std::optional<RunEnd> early_end() const { return early_end_; }
+  bool has_ended_early() const { return early_end_.has_value(); }
+  StopReason stop_reason() const { return stop_reason_; }
 
  private:
   bool OutOfTime();
@@ -67,11 +67,11 @@ class RunLoop {
   World* const world_;
   const RunOptions& options_;
   std::function<void()> on_poll_;
-  std::optional<Nanos> until_;  // in the world's time
-  std::optional<RunEnd> cut_short_;
-  StopReason stop_ = StopReason::kDeadline;
+  std::optional<Nanos> stop_at_;  // in the world's time
+  std::optional<RunEnd> early_end_;
+  StopReason stop_reason_ = StopReason::kDeadline;
   // The real time is checked at this event number, or after this many polls.
-  std::uint64_t next_time_check_ = 0;
+  std::uint64_t next_time_check_event_ = 0;
   int polls_until_time_check_ = 0;
 };
 

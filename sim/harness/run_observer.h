@@ -21,7 +21,7 @@ struct NodeCrashEvent {
   bool disk_wiped = false;
   bool disk_failed = false;  // it had an I/O error since it booted
 
-  bool MayLackUnsynced() const { return power_lost || disk_failed; }
+  bool MayHaveLostUnsyncedData() const { return power_lost || disk_failed; }
 };
 
 // Looks at nodes between events. The functions are valid while the run lasts.

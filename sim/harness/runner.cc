@@ -19,7 +19,7 @@ namespace {
 WorldOptions WorldOptionsOf(const Scenario& scenario, const RunOptions& options,
                             fiber::StackSlabCache* stacks) {
   WorldOptions result;
-  result.stacks = options.stacks != nullptr ? options.stacks : stacks;
+  result.stacks = options.stack_cache != nullptr ? options.stack_cache : stacks;
   result.seed = options.seed;
   result.max_events = scenario.run.limits.events;
   return result;
@@ -44,41 +44,41 @@ void CollectFaults(const Ledger& ledger, RunResult* result) {
   }
 }
 
-void CollectWorld(const World& world, RunResult* result) {
+void CollectWorldResults(const World& world, RunResult* result) {
   result->digest = world.digest();
-  result->digest_marks = world.digest_marks();
+  result->digest_marks = world.digest_checkpoints();
   result->events = world.events_run();
-  result->ended = world.now();
+  result->ended_at = world.now();
   for (std::size_t i = 0; i < kMarkCount; ++i) {
     if (world.mark_counts[i] > 0) {
       result->marks.push_back({Mark(i), world.mark_counts[i]});
     }
   }
-  for (std::size_t i = 0; i < kAllMutants; ++i) {
+  for (std::size_t i = 0; i < kTotalMutantCount; ++i) {
     if (world.mutant_on[i]) {
       result->mutants.push_back({Mutant(i), world.mutant_counts[i]});
     }
   }
 }
 
-void AddUsage(FaultTarget* nodes, LoadWork* work) {
+void AddUsage(FaultTarget* nodes, LoadCounters* work) {
   const Nanos now = nodes->world().now();
   for (const NodeId node : nodes->Replicas()) {
     const SimDisk& disk = nodes->Disk(node)->disk();
     work->device_requests += disk.device().requests();
-    work->device_read_time += disk.stats().reading.Until(now);
-    work->busy[{Resource::kSyncs, node.value()}] =
-        disk.stats().syncing.Until(now);
+    work->device_read_time += disk.stats().read_time.Until(now);
+    work->busy_time[{Resource::kSyncs, node.value()}] =
+        disk.stats().sync_time.Until(now);
     if (const NodeRuntime* runtime = nodes->Runtime(node)) {
-      work->busy[{Resource::kCpu, node.value()}] = runtime->cpu_time();
+      work->busy_time[{Resource::kCpu, node.value()}] = runtime->cpu_time();
     }
     const DeviceModel::Usage usage = disk.device().UsageUntil(now);
-    work->busy[{Resource::kDisk, 2 * node.value()}] = usage.channels;
-    work->busy[{Resource::kDisk, 2 * node.value() + 1}] = usage.bandwidth;
+    work->busy_time[{Resource::kDisk, 2 * node.value()}] = usage.channels;
+    work->busy_time[{Resource::kDisk, 2 * node.value() + 1}] = usage.bandwidth;
   }
   std::uint64_t number = 0;
   for (const Nanos time : nodes->network().SendingTimes()) {
-    work->busy[{Resource::kNetwork, number++}] = time;
+    work->busy_time[{Resource::kNetwork, number++}] = time;
   }
 }
 
@@ -101,7 +101,7 @@ Runner::Runner(const Scenario* scenario, const RunOptions* options,
                const std::vector<FaultSpec>* plan)
     : scenario_(*scenario),
       options_(*options),
-      world_(WorldOptionsOf(*scenario, *options, &stacks_)),
+      world_(WorldOptionsOf(*scenario, *options, &stack_cache_)),
       trace_(&world_),
       loop_(&world_, options),
       assertions_(&world_, &trace_),
@@ -112,51 +112,51 @@ Runner::~Runner() = default;
 
 absl::Status Runner::Run(const std::vector<std::string>& omitted) {
   WR_RETURN_IF_ERROR(Deploy());
-  if (!omitted.empty()) driver_->Withdraw(omitted);
+  if (!omitted.empty()) fault_driver_->Withdraw(omitted);
   WR_RETURN_IF_ERROR(Boot());
-  if (!result_.liveness.start_failure.empty()) return Collect();
+  if (!result_.liveness.start_failure.empty()) return CollectResults();
   Workload& workload = deployment_->workload();
-  if (!loop_.over()) RunLoad(scenario_.run.length);
-  if (!loop_.over()) {
+  if (!loop_.has_ended_early()) RunLoad(scenario_.run.length);
+  if (!loop_.has_ended_early()) {
     RunLivenessPhase();
     liveness_->StopClients();
   }
-  if (!loop_.over()) deployment_->AwaitConvergence();
-  if (!loop_.over()) workload.RunFinalReadPhase();
-  if (!loop_.over()) deployment_->TestNodeLoss();
-  if (!loop_.over()) workload.ProbeRequests();
-  if (!loop_.over()) deployment_->RunFinalChecks();
-  return Collect();
+  if (!loop_.has_ended_early()) deployment_->AwaitConvergence();
+  if (!loop_.has_ended_early()) workload.RunFinalReadPhase();
+  if (!loop_.has_ended_early()) deployment_->TestNodeLoss();
+  if (!loop_.has_ended_early()) workload.ProbeRequests();
+  if (!loop_.has_ended_early()) deployment_->RunFinalChecks();
+  return CollectResults();
 }
 
 absl::Status Runner::RunControl(Nanos until,
                                 const std::vector<NodeSample>& samples) {
   WR_RETURN_IF_ERROR(Deploy());
   std::vector<std::string> all;
-  for (const FaultSpec& fault : testbed_.plan) all.push_back(fault.id);
-  driver_->Withdraw(all);
+  for (const FaultSpec& fault : testbed_.fault_plan) all.push_back(fault.id);
+  fault_driver_->Withdraw(all);
   WR_RETURN_IF_ERROR(Boot());
-  if (!loop_.over() && until > 0) RunLoad(until);
+  if (!loop_.has_ended_early() && until > 0) RunLoad(until);
   for (const NodeSample& sample : samples) {
     result_.liveness.suspect_nodes.push_back(
         deployment_->workload().Resample(sample));
   }
-  return Collect();
+  return CollectResults();
 }
 
 absl::Status Runner::RunProbe(const std::function<void()>& at_end) {
   WR_RETURN_IF_ERROR(Deploy());
   WR_RETURN_IF_ERROR(Boot());
-  if (!loop_.over()) RunLoad(scenario_.run.length);
+  if (!loop_.has_ended_early()) RunLoad(scenario_.run.length);
   at_end();
-  return Collect();
+  return CollectResults();
 }
 
 absl::Status Runner::RunWithIntervention(const Intervention& intervention,
                                          const Outage& outage) {
   constexpr Nanos kSample = 500 * kMillisecond;
   WR_RETURN_IF_ERROR(Deploy());
-  driver_->Withdraw(intervention.omitted);
+  fault_driver_->Withdraw(intervention.omitted_faults);
   WR_RETURN_IF_ERROR(Boot());
   Nanos next = intervention.at;
   on_poll_ = [&, intervened = false]() mutable {
@@ -164,19 +164,20 @@ absl::Status Runner::RunWithIntervention(const Intervention& intervention,
     if (now < next) return;
     next = now + kSample;
     if (!std::exchange(intervened, true)) {
-      return driver_->Withdraw(intervention.withdrawn);
+      return fault_driver_->Withdraw(intervention.withdrawn_faults);
     }
-    CallsByStream calls = deployment_->workload().Calls().Since(now - kSample);
-    if (calls[outage.stream].Served({now - kSample, now}) ||
+    CallsByStream calls =
+        deployment_->workload().Calls().ByStreamSince(now - kSample);
+    if (calls[outage.stream].MostCallsAnswered({now - kSample, now}) ||
         now > outage.time.to_ns + outage.recovery_time) {
       loop_.Stop();
     }
   };
-  if (!loop_.over()) RunLoad(scenario_.run.length);
-  if (!loop_.over()) RunLivenessPhase();
+  if (!loop_.has_ended_early()) RunLoad(scenario_.run.length);
+  if (!loop_.has_ended_early()) RunLivenessPhase();
   on_poll_ = nullptr;
   if (liveness_) liveness_->StopClients();
-  return Collect();
+  return CollectResults();
 }
 
 absl::StatusOr<FairRerun> Runner::RunInFairWorld(
@@ -189,20 +190,20 @@ absl::StatusOr<FairRerun> Runner::RunInFairWorld(
               deployment_->workload().Counts().called > 0;
     if (reached) loop_.Stop();
   };
-  if (!loop_.over()) RunLoad(scenario_.run.length);
-  if (!loop_.over()) RunLivenessPhase();
+  if (!loop_.has_ended_early()) RunLoad(scenario_.run.length);
+  if (!loop_.has_ended_early()) RunLivenessPhase();
   on_poll_ = nullptr;
   liveness_.reset();
   loop_.Resume();
   const FairRerun rerun =
       reached ? RunFairWorldPhase(suspects, &testbed_, deployment_.get())
               : FairRerun{};
-  WR_RETURN_IF_ERROR(Collect());
+  WR_RETURN_IF_ERROR(CollectResults());
   return rerun;
 }
 
-std::vector<Outage> Runner::suspects() const {
-  return liveness_ ? liveness_->suspects() : std::vector<Outage>();
+std::vector<Outage> Runner::suspected_outages() const {
+  return liveness_ ? liveness_->suspected_outages() : std::vector<Outage>();
 }
 
 absl::Status Runner::Deploy() {
@@ -226,17 +227,17 @@ absl::Status Runner::Deploy() {
   }
   loop_.set_on_poll([this] { Poll(); });
   WR_ASSIGN_OR_RETURN(deployment_, SystemOf(scenario_).Deploy(&testbed_));
-  driver_ = std::make_unique<FaultDriver>(
-      &deployment_->nodes(), testbed_.plan,
-      FaultDriverOptions{.inert = options_.inert,
+  fault_driver_ = std::make_unique<FaultDriver>(
+      &deployment_->nodes(), testbed_.fault_plan,
+      FaultDriverOptions{.inert_kind = options_.disabled_fault_kind,
                          .trace = trace_.ForNode(kNoNode)});
-  testbed_.driver = driver_.get();
+  testbed_.driver = fault_driver_.get();
   return absl::OkStatus();
 }
 
 void Runner::Poll() {
   deployment_->Observe();
-  driver_->CheckCommands();
+  fault_driver_->CheckCommands();
   if (!liveness_) return;
   if (on_poll_) on_poll_();
   liveness_->Poll();
@@ -247,16 +248,16 @@ void Runner::Poll() {
 absl::Status Runner::Boot() {
   absl::Status booted = deployment_->Boot();
   if (booted.ok()) return booted;
-  if (driver_->changes() == 0) {
-    WR_RETURN_IF_ERROR(Collect());  // its error is the more basic one
+  if (fault_driver_->change_count() == 0) {
+    WR_RETURN_IF_ERROR(CollectResults());  // its error is the more basic one
     return booted;
   }
   std::vector<std::string> active;
-  for (const ResolvedFault* fault : driver_->ActiveFaults()) {
+  for (const ResolvedFault* fault : fault_driver_->ActiveFaults()) {
     active.push_back(fault->pinned.id);
   }
   if (!active.empty() || deployment_->AwaitsRestart()) {
-    driver_->Withdraw(active);
+    fault_driver_->Withdraw(active);
     booted = deployment_->Boot();
     if (booted.ok()) return booted;
   }
@@ -272,19 +273,19 @@ void Runner::BeginLoad() {
   for (Halt& halt : result_.halts) halt.at -= result_.load_began;
   liveness_.emplace(&testbed_, deployment_.get());
   deployment_->OnLoadBegins();
-  driver_->Start();
+  fault_driver_->Start();
   loop_.StartLoad();
 }
 
-LoadWork Runner::WorkSoFar() const {
+LoadCounters Runner::WorkSoFar() const {
   FaultTarget& nodes = deployment_->nodes();
   const WorkloadCounts counts = deployment_->workload().Counts();
-  LoadWork work{.time = world_.now(),
-                .operations = counts.ok,
-                .writes = counts.writes_ok,
-                .value_bytes_written = counts.bytes_written,
-                .messages = nodes.network().stats().messages,
-                .message_bytes = nodes.network().stats().bytes};
+  LoadCounters work{.elapsed = world_.now(),
+                    .operations = counts.ok,
+                    .writes = counts.writes_ok,
+                    .value_bytes_written = counts.bytes_written,
+                    .messages = nodes.network().stats().messages,
+                    .message_bytes = nodes.network().stats().bytes};
   for (const NodeId node : nodes.Replicas()) {
     const DiskStats& disk = nodes.Disk(node)->disk().stats();
     work.syncs += disk.syncs;
@@ -300,7 +301,7 @@ LoadWork Runner::WorkSoFar() const {
 }
 
 void Runner::RunLoad(Nanos length) {
-  const LoadWork first = WorkSoFar();
+  const LoadCounters first = WorkSoFar();
   BeginLoad();
   liveness_->Poll();
   deployment_->workload().Start();
@@ -316,10 +317,10 @@ void Runner::RunLoad(Nanos length) {
       return counts.ok + counts.failed + counts.unknown >= early;
     });
   }
-  const LoadWork started = WorkSoFar();
+  const LoadCounters started = WorkSoFar();
   const bool may_finish =
       scenario_.workload.operations || !scenario_.workload.script.empty();
-  std::optional<LoadWork> finished;
+  std::optional<LoadCounters> finished;
   if (serves) {
     loop_.RunUntil(end, [&] {
       if (may_finish && !finished && deployment_->workload().Finished()) {
@@ -329,11 +330,11 @@ void Runner::RunLoad(Nanos length) {
     });
   }
   result_.load_ended = world_.scenario_now();
-  result_.liveness.healed = result_.load_ended;
-  result_.liveness.clients_stopped = result_.load_ended;
+  result_.liveness.healed_at = result_.load_ended;
+  result_.liveness.clients_stopped_at = result_.load_ended;
   RunMetrics& metrics = result_.metrics;
   metrics.finished_early = finished.has_value();
-  const LoadWork last = finished ? *std::move(finished) : WorkSoFar();
+  const LoadCounters last = finished ? *std::move(finished) : WorkSoFar();
   // The costs exclude start-up, unless no operation has succeeded after it.
   metrics.load =
       last.Since(last.operations > started.operations ? started : first);
@@ -345,18 +346,18 @@ void Runner::RunLoad(Nanos length) {
 
 void Runner::RunLivenessPhase() {
   liveness_->RunUnderPermanentFaults();
-  if (!loop_.over()) liveness_->RunHealed();
+  if (!loop_.has_ended_early()) liveness_->RunRecoveryStage();
 }
 
-absl::Status Runner::Collect() {
-  result_.end = loop_.cut_short().value_or(result_.end);
-  CollectFaults(driver_->Audit(), &result_);
-  CollectWorld(world_, &result_);
+absl::Status Runner::CollectResults() {
+  result_.end_reason = loop_.early_end().value_or(result_.end_reason);
+  CollectFaults(fault_driver_->UpdateLedger(), &result_);
+  CollectWorldResults(world_, &result_);
   result_.metrics.operations = deployment_->workload().Counts();
   result_.metrics.network = deployment_->nodes().network().stats();
   const absl::Status reported = deployment_->Report();
   testbed_.driver = nullptr;
-  driver_.reset();
+  fault_driver_.reset();
   deployment_->ShutDown();
   result_.invariants = assertions_.Results(result_.load_began);
   result_.history.Seal();

@@ -35,8 +35,8 @@ namespace wringer::sim {
 struct Intervention {
   Nanos at = 0;  // since the start of the load
   // The ids of the faults that end at that time, or never begin.
-  std::vector<std::string> withdrawn{};
-  std::vector<std::string> omitted{};  // those of them that never begin
+  std::vector<std::string> withdrawn_faults{};
+  std::vector<std::string> omitted_faults{};  // those of them that never begin
 };
 
 // Makes one run. Call exactly one of the Run functions, once.
@@ -69,7 +69,8 @@ class Runner {
   // The following REQUIRE that the run has succeeded.
   RunResult& result() { return result_; }
   Deployment& deployment() { return *deployment_; }
-  std::vector<Outage> suspects() const;  // see Liveness::suspects
+  // See Liveness::suspected_outages.
+  std::vector<Outage> suspected_outages() const;
 
  private:
   absl::Status Deploy();
@@ -78,12 +79,12 @@ class Runner {
   void RunLoad(Nanos length);
   void RunLivenessPhase();
   void Poll();
-  LoadWork WorkSoFar() const;
-  absl::Status Collect();
+  LoadCounters WorkSoFar() const;
+  absl::Status CollectResults();
 
   const Scenario& scenario_;
   const RunOptions& options_;
-  fiber::StackSlabCache stacks_;
+  fiber::StackSlabCache stack_cache_;
   RunResult result_;
   World world_;
   TraceHub trace_;
@@ -91,7 +92,7 @@ class Runner {
   Assertions assertions_;
   Testbed testbed_;
   std::unique_ptr<Deployment> deployment_;
-  std::unique_ptr<FaultDriver> driver_;
+  std::unique_ptr<FaultDriver> fault_driver_;
   std::optional<Liveness> liveness_;  // from the start of the load on
   std::function<void()> on_poll_;     // for an intervention
 };

@@ -14,8 +14,9 @@ constexpr Nanos kRequirementInterval = 100 * kMillisecond;
 void ServicePeriods::Poll() {
   const Nanos now = testbed_.world.scenario_now();
   if (!periods_.empty()) periods_.back().time.to_ns = now;
-  const std::uint64_t changes = testbed_.driver->changes();
-  const bool changed = std::exchange(changes_, changes) != changes;
+  const std::uint64_t changes = testbed_.driver->change_count();
+  const bool changed =
+      std::exchange(last_fault_change_count_, changes) != changes;
   if (changed || now >= next_poll_) Update(changed);
 }
 
@@ -29,7 +30,7 @@ void ServicePeriods::Update(bool changed) {
   next_poll_ = now + kRequirementInterval;
   if (changed) {
     stable_since_ = std::max(stable_since_, now);
-    for (const LedgerEntry& entry : testbed_.driver->Audit().entries()) {
+    for (const LedgerEntry& entry : testbed_.driver->UpdateLedger().entries()) {
       if (entry.ended_at < 0) continue;
       stable_since_ =
           std::max(stable_since_, entry.ended_at + entry.effect.lingered_for);
@@ -38,15 +39,15 @@ void ServicePeriods::Update(bool changed) {
   ServiceRequirement required =
       deployment_.RequiredService({now, changed, stable_since_});
   if (changed || periods_.empty() ||
-      required.waiver != current().required.waiver ||
-      required.waivers != current().required.waivers) {
+      required.waiver != current().requirement.waiver ||
+      required.waivers != current().requirement.waivers) {
     periods_.push_back({.time = {now, now},
-                        .required = std::move(required),
+                        .requirement = std::move(required),
                         .fault_free = testbed_.driver->ActiveFaults().empty(),
-                        .after_fault = testbed_.driver->changes() > 0});
+                        .after_fault = testbed_.driver->change_count() > 0});
     return;
   }
-  ServiceRequirement& known = periods_.back().required;
+  ServiceRequirement& known = periods_.back().requirement;
   known.recovery_time = std::max(known.recovery_time, required.recovery_time);
 }
 

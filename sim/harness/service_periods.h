@@ -11,9 +11,9 @@
 namespace wringer::sim {
 
 // A time in which no fault began or ended, and the waivers stayed the same.
-struct Period {
+struct ServicePeriod {
   reports::Interval time;
-  ServiceRequirement required;
+  ServiceRequirement requirement;
   bool fault_free = false;
   bool after_fault = false;  // some fault has fired before or at its start
 };
@@ -31,8 +31,8 @@ class ServicePeriods {
   void NoteRestart();
 
   // Never empty after the first Poll.
-  const std::vector<Period>& all() const { return periods_; }
-  const Period& current() const { return periods_.back(); }
+  const std::vector<ServicePeriod>& all() const { return periods_; }
+  const ServicePeriod& current() const { return periods_.back(); }
   Nanos stable_since() const { return stable_since_; }  // see FaultState
 
  private:
@@ -40,8 +40,9 @@ class ServicePeriods {
 
   Testbed& testbed_;
   Deployment& deployment_;
-  std::vector<Period> periods_;
-  std::uint64_t changes_ = 0;  // FaultDriver::changes at the last poll
+  std::vector<ServicePeriod> periods_;
+  // FaultDriver::change_count at the last poll.
+  std::uint64_t last_fault_change_count_ = 0;
   Nanos next_poll_ = 0;
   Nanos stable_since_ = 0;
 };

@@ -20,7 +20,7 @@ class ShardMap {
     // Texts that sort as the shards do; empty: no bound.
     std::string begin;
     std::string end;
-    std::string keys;  // the range in words
+    std::string range_description;  // the range in words
     std::uint32_t group = 0;
   };
 

@@ -47,8 +47,8 @@ void StoredValues::NoteStop(DiskAtStop stop) {
   if (stops_.size() > kMaxStops) stops_.pop_front();
 }
 
-const std::string* StoredValues::FirstFile(NodeId node, Tag tag,
-                                           Nanos until) const {
+const std::string* StoredValues::FirstFileWithValue(NodeId node, Tag tag,
+                                                    Nanos until) const {
   const auto writes = first_writes_.find(node);
   if (writes == first_writes_.end() || tag >= writes->second.size())
     return nullptr;
@@ -59,7 +59,7 @@ const std::string* StoredValues::FirstFile(NodeId node, Tag tag,
 
 std::optional<Nanos> StoredValues::RemovalOfFirstFile(NodeId node, Tag tag,
                                                       Nanos until) const {
-  const std::string* const file = FirstFile(node, tag, until);
+  const std::string* const file = FirstFileWithValue(node, tag, until);
   if (file == nullptr) return std::nullopt;
   const auto times = removals_.find({node, *file});
   if (times == removals_.end()) return std::nullopt;
@@ -71,7 +71,7 @@ std::optional<Nanos> StoredValues::RemovalOfFirstFile(NodeId node, Tag tag,
 
 bool StoredValues::WrittenByAnyNode(Tag tag) const {
   return absl::c_any_of(first_writes_, [&](const auto& writes) {
-    return FirstFile(writes.first, tag, kNeverNs) != nullptr;
+    return FirstFileWithValue(writes.first, tag, kNeverNs) != nullptr;
   });
 }
 

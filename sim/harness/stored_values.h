@@ -35,11 +35,12 @@ struct DiskAtStop {
   Nanos at = 0;
   reports::Tag max_tag = 0;  // of the calls until then
   // What the server saw last. Unset if the stop changed no file.
-  std::optional<DurableImage> before{};
-  DurableImage after{};  // what its next start finds
-  // The files that lost unsynced writes. Any other difference between `before`
-  // and `after` is a change of a directory that was undone.
-  std::vector<std::string> lost_writes{};
+  std::optional<DurableImage> image_before_stop{};
+  DurableImage image_after_stop{};  // what its next start finds
+  // The files that lost unsynced writes. Any other difference between
+  // `image_before_stop` and `image_after_stop` is a change of a directory that
+  // was undone.
+  std::vector<std::string> files_with_lost_writes{};
 };
 
 class StoredValues {
@@ -54,8 +55,8 @@ class StoredValues {
 
   // The first file to which `node` wrote the value; null if it had not done so
   // by `until`.
-  const std::string* FirstFile(NodeId node, reports::Tag tag,
-                               Nanos until) const;
+  const std::string* FirstFileWithValue(NodeId node, reports::Tag tag,
+                                        Nanos until) const;
   // When `node` deleted that file afterwards; nullopt if not by `until`.
   std::optional<Nanos> RemovalOfFirstFile(NodeId node, reports::Tag tag,
                                           Nanos until) const;

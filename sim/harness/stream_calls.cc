@@ -14,7 +14,7 @@ using reports::Outcome;
 // A window is moved, and sampled, in steps of this part of its length.
 constexpr Nanos kStepsPerWindow = 8;
 // With fewer calls, bad luck may hit them all.
-constexpr std::uint64_t kEnoughCalls = 10;
+constexpr std::uint64_t kMinCallsToJudge = 10;
 
 std::uint64_t CountBefore(const std::vector<Nanos>& times, Nanos time) {
   return std::uint64_t(absl::c_lower_bound(times, time) - times.begin());
@@ -24,28 +24,29 @@ std::uint64_t CountIn(const std::vector<Nanos>& times, const Interval& time) {
   return CountBefore(times, time.to_ns) - CountBefore(times, time.from_ns);
 }
 
-Request KindOfRequest(const reports::Operation& op) {
+RequestKind KindOfRequest(const reports::Operation& op) {
   switch (op.kind) {
     case reports::OpKind::kPut:
-      return Request::kPut;
+      return RequestKind::kPut;
     case reports::OpKind::kCas:
-      return Request::kCas;
+      return RequestKind::kCas;
     case reports::OpKind::kDelete:
-      return Request::kDelete;
+      return RequestKind::kDelete;
     case reports::OpKind::kGet:
       break;
   }
   // A deletion that found no value is recorded as a get.
-  return op.write_requested == reports::WriteLevel::kNone ? Request::kGet
-                                                          : Request::kDelete;
+  return op.write_requested == reports::WriteLevel::kNone
+             ? RequestKind::kGet
+             : RequestKind::kDelete;
 }
 
-Request KindOfRequest(const reports::Exchange& call) {
+RequestKind KindOfRequest(const reports::Exchange& call) {
   using Kind = reports::ExchangeKind;
-  if (call.ReadsOnly()) return Request::kGet;
-  return call.kind == Kind::kTxn   ? Request::kTransaction
-         : call.kind == Kind::kCas ? Request::kCas
-                                   : Request::kPut;
+  if (call.ReadsOnly()) return RequestKind::kGet;
+  return call.kind == Kind::kTxn   ? RequestKind::kTransaction
+         : call.kind == Kind::kCas ? RequestKind::kCas
+                                   : RequestKind::kPut;
 }
 
 // Calls `visit(stream, call, error)` for each call that had not returned before
@@ -66,12 +67,12 @@ void VisitCalls(const CallsView& view, Nanos since, Visit visit) {
   }
   for (const reports::Scan& scan : view.history.scans()) {
     if (scan.return_ns >= since)
-      visit(Stream{0, Request::kScan}, scan, reports::NameId{0});
+      visit(Stream{0, RequestKind::kScan}, scan, reports::NameId{0});
   }
   for (const reports::Transaction& txn : view.history.transactions()) {
     if (txn.return_ns < since) continue;
     if (txn.ReadsOnly() && txn.outcome == Outcome::kOk) {
-      visit(Stream{0, Request::kScan}, txn, txn.error);
+      visit(Stream{0, RequestKind::kScan}, txn, txn.error);
       continue;
     }
     std::set<std::uint32_t> groups = {0};
@@ -79,7 +80,7 @@ void VisitCalls(const CallsView& view, Nanos since, Visit visit) {
       groups.insert(group(access.key, txn.call_ns));
     }
     for (const std::uint32_t one : groups) {
-      visit(Stream{one, Request::kTransaction}, txn, txn.error);
+      visit(Stream{one, RequestKind::kTransaction}, txn, txn.error);
     }
   }
 }
@@ -96,18 +97,18 @@ CallsByStream GroupCalls(const CallsView& view, Nanos since,
     // that met a lock may have an unknown outcome.
     const bool conflict = name.empty()
                               ? call.outcome == Outcome::kFail &&
-                                    stream.request == Request::kTransaction
+                                    stream.request == RequestKind::kTransaction
                               : name == "locked" || name == "conflict";
     streams[stream].Add(call.call_ns, call.return_ns,
                         call.outcome == Outcome::kOk || conflict);
   });
   for (auto& [stream, calls] : streams) {
     calls.Sort();
-    if (view.loses_writes && stream.request < Request::kGet) {
-      calls.AllowForLoss();
+    if (view.network_loses_writes && stream.request < RequestKind::kGet) {
+      calls.TolerateMessageLoss();
     }
     // A transaction uses several groups. The stream of group 0 still sees it.
-    if (stream.request == Request::kTransaction && stream.group != 0) {
+    if (stream.request == RequestKind::kTransaction && stream.group != 0) {
       calls.IgnoreSingleCalls();
     }
   }
@@ -117,48 +118,50 @@ CallsByStream GroupCalls(const CallsView& view, Nanos since,
 }  // namespace
 
 void StreamCalls::Add(Nanos called, Nanos returned, bool answered) {
-  calls_.push_back(called);
-  returns_.push_back(returned);
-  if (returned != reports::kNeverNs) completed_calls_.push_back(called);
+  call_times_.push_back(called);
+  return_times_.push_back(returned);
+  if (returned != reports::kNeverNs) completed_call_times_.push_back(called);
   if (!answered) return;
-  successful_calls_.push_back(called);
-  responses_.push_back(returned);
+  successful_call_times_.push_back(called);
+  response_times_.push_back(returned);
 }
 
 void StreamCalls::Sort() {
-  for (auto* times : {&calls_, &completed_calls_, &successful_calls_, &returns_,
-                      &responses_}) {
+  for (auto* times :
+       {&call_times_, &completed_call_times_, &successful_call_times_,
+        &return_times_, &response_times_}) {
     if (!absl::c_is_sorted(*times)) absl::c_sort(*times);
   }
 }
 
-bool StreamCalls::Served(const Interval& time) const {
-  return 2 * CountIn(successful_calls_, time) > CountIn(calls_, time);
+bool StreamCalls::MostCallsAnswered(const Interval& time) const {
+  return 2 * CountIn(successful_call_times_, time) > CountIn(call_times_, time);
 }
 
 bool StreamCalls::HasHighFailureRate(const Interval& time) const {
-  const std::uint64_t all = CountIn(calls_, time);
-  return all >= kEnoughCalls && 5 * CountIn(successful_calls_, time) < 4 * all;
+  const std::uint64_t all = CountIn(call_times_, time);
+  return all >= kMinCallsToJudge &&
+         5 * CountIn(successful_call_times_, time) < 4 * all;
 }
 
-reports::Tally StreamCalls::Pending(const Interval& time) const {
-  return {.ok = CountIn(responses_, time),
-          .all = CountBefore(calls_, time.to_ns) -
-                 CountBefore(returns_, time.from_ns)};
+reports::Tally StreamCalls::TallyPending(const Interval& time) const {
+  return {.ok = CountIn(response_times_, time),
+          .all = CountBefore(call_times_, time.to_ns) -
+                 CountBefore(return_times_, time.from_ns)};
 }
 
-reports::Tally StreamCalls::Completed(const Interval& time) const {
-  return {.ok = CountIn(successful_calls_, time),
-          .all = CountIn(completed_calls_, time)};
+reports::Tally StreamCalls::TallyCompleted(const Interval& time) const {
+  return {.ok = CountIn(successful_call_times_, time),
+          .all = CountIn(completed_call_times_, time)};
 }
 
 FailureStreaks StreamCalls::FailureStreaksIn(const Interval& time) const {
   FailureStreaks runs;
   std::uint64_t length = 0;
-  auto answered = absl::c_lower_bound(successful_calls_, time.from_ns);
-  for (auto call = absl::c_lower_bound(completed_calls_, time.from_ns);
-       call != completed_calls_.end() && *call < time.to_ns; ++call) {
-    if (answered != successful_calls_.end() && *answered <= *call) {
+  auto answered = absl::c_lower_bound(successful_call_times_, time.from_ns);
+  for (auto call = absl::c_lower_bound(completed_call_times_, time.from_ns);
+       call != completed_call_times_.end() && *call < time.to_ns; ++call) {
+    if (answered != successful_call_times_.end() && *answered <= *call) {
       ++answered;
       runs.Add(std::exchange(length, 0));
     } else {
@@ -172,42 +175,43 @@ FailureStreaks StreamCalls::FailureStreaksIn(const Interval& time) const {
 Nanos StreamCalls::LongestSilence(const Interval& time) const {
   Nanos longest = 0;
   Nanos last = time.from_ns;
-  for (auto answer = absl::c_lower_bound(responses_, time.from_ns);
-       answer != responses_.end() && *answer < time.to_ns; ++answer) {
+  for (auto answer = absl::c_lower_bound(response_times_, time.from_ns);
+       answer != response_times_.end() && *answer < time.to_ns; ++answer) {
     longest = std::max(longest, *answer - std::exchange(last, *answer));
   }
   return std::max(longest, time.to_ns - last);
 }
 
-std::optional<Nanos> StreamCalls::StartOfLast(std::size_t count) const {
-  if (completed_calls_.size() < count) return std::nullopt;
-  return completed_calls_[completed_calls_.size() - count];
+std::optional<Nanos> StreamCalls::StartOfNthLatestCall(
+    std::size_t count) const {
+  if (completed_call_times_.size() < count) return std::nullopt;
+  return completed_call_times_[completed_call_times_.size() - count];
 }
 
 std::optional<Nanos> StreamCalls::FirstSuccessSince(Nanos since) const {
-  const auto first = absl::c_lower_bound(successful_calls_, since);
-  return first == successful_calls_.end() ? std::nullopt
-                                          : std::optional(*first);
+  const auto first = absl::c_lower_bound(successful_call_times_, since);
+  return first == successful_call_times_.end() ? std::nullopt
+                                               : std::optional(*first);
 }
 
 Nanos StreamCalls::LastResponseBefore(Nanos time) const {
-  const std::uint64_t before = CountBefore(responses_, time);
-  return before == 0 ? 0 : responses_[before - 1];
+  const std::uint64_t before = CountBefore(response_times_, time);
+  return before == 0 ? 0 : response_times_[before - 1];
 }
 
 bool StreamCalls::IsOutage(const Interval& time) const {
-  const reports::Tally calls = Pending(time);
+  const reports::Tally calls = TallyPending(time);
   if (10 * calls.ok > calls.all) return false;
   const Nanos step = time.length() / kStepsPerWindow;
   // Few clients that wait for long timeouts make few calls.
-  bool always_waiting = !lossy_ && calls.all >= min_waiting_;
+  bool always_waiting = !tolerates_loss_ && calls.all >= min_waiting_calls_;
   for (Nanos at = time.from_ns; at + step <= time.to_ns; at += step) {
-    always_waiting &= Pending({at, at + step}).all > 0;
+    always_waiting &= TallyPending({at, at + step}).all > 0;
   }
   return always_waiting ||
-         (calls.all >= kEnoughCalls &&
-          Pending({time.from_ns, time.from_ns + 2 * step}).all > 0 &&
-          Pending({time.to_ns - 2 * step, time.to_ns}).all > 0);
+         (calls.all >= kMinCallsToJudge &&
+          TallyPending({time.from_ns, time.from_ns + 2 * step}).all > 0 &&
+          TallyPending({time.to_ns - 2 * step, time.to_ns}).all > 0);
 }
 
 std::vector<Interval> StreamCalls::Outages(const Interval& span,
@@ -223,15 +227,15 @@ std::vector<Interval> StreamCalls::Outages(const Interval& span,
   }
   // An outage without any answer began with the last answer before it.
   for (Interval& outage : outages) {
-    const std::uint64_t before = CountBefore(responses_, outage.from_ns);
-    if (CountIn(responses_, outage) > 0) continue;
-    outage.from_ns =
-        std::max(span.from_ns, before == 0 ? 0 : responses_[before - 1] + 1);
+    const std::uint64_t before = CountBefore(response_times_, outage.from_ns);
+    if (CountIn(response_times_, outage) > 0) continue;
+    outage.from_ns = std::max(
+        span.from_ns, before == 0 ? 0 : response_times_[before - 1] + 1);
   }
   return outages;
 }
 
-CallsByStream CallsView::Since(Nanos since) const {
+CallsByStream CallsView::ByStreamSince(Nanos since) const {
   return GroupCalls(*this, since, /*merge_writes=*/true);
 }
 
@@ -257,7 +261,7 @@ std::set<Stream> CallsView::SucceededSince(Nanos since) const {
   return streams;
 }
 
-std::set<Request> CallsView::RequestsMade() const {
+std::set<RequestKind> CallsView::RequestsMade() const {
   unsigned bits = 0;
   for (const reports::Operation& op : history.ops()) {
     if (op.client <= clients) bits |= 1u << unsigned(KindOfRequest(op));
@@ -265,12 +269,13 @@ std::set<Request> CallsView::RequestsMade() const {
   for (const reports::Exchange& call : history.exchanges()) {
     if (call.client <= clients) bits |= 1u << unsigned(KindOfRequest(call));
   }
-  std::set<Request> requests;
+  std::set<RequestKind> requests;
   for (unsigned i = 0; bits >> i != 0; ++i) {
-    if ((bits >> i & 1) != 0) requests.insert(Request(i));
+    if ((bits >> i & 1) != 0) requests.insert(RequestKind(i));
   }
-  if (!history.scans().empty()) requests.insert(Request::kScan);
-  if (!history.transactions().empty()) requests.insert(Request::kTransaction);
+  if (!history.scans().empty()) requests.insert(RequestKind::kScan);
+  if (!history.transactions().empty())
+    requests.insert(RequestKind::kTransaction);
   return requests;
 }
 

@@ -26,29 +26,31 @@ class StreamCalls {
   // Call it after the last Add.
   void Sort();
   // From now on, a few unanswered calls are no outage, however long they wait.
-  void AllowForLoss() { lossy_ = true; }
+  void TolerateMessageLoss() { tolerates_loss_ = true; }
   // From now on, a single call that waits is no outage, because it may wait for
   // something that does not belong to this stream.
-  void IgnoreSingleCalls() { min_waiting_ = 2; }
+  void IgnoreSingleCalls() { min_waiting_calls_ = 2; }
 
-  bool AllSucceeded() const { return responses_.size() == calls_.size(); }
+  bool AllSucceeded() const {
+    return response_times_.size() == call_times_.size();
+  }
   // True if more than half of the calls made in `time` have been answered.
-  bool Served(const reports::Interval& time) const;
+  bool MostCallsAnswered(const reports::Interval& time) const;
   // True if `time` has enough calls to tell, and more than a fifth of them
   // were not answered. A network that loses some messages causes fewer
   // failures.
   bool HasHighFailureRate(const reports::Interval& time) const;
   // The calls that were pending in `time`, and those answered in it.
-  reports::Tally Pending(const reports::Interval& time) const;
+  reports::Tally TallyPending(const reports::Interval& time) const;
   // The calls made in `time` that have returned, and how many were answered.
-  reports::Tally Completed(const reports::Interval& time) const;
+  reports::Tally TallyCompleted(const reports::Interval& time) const;
   // The streaks of consecutive unanswered calls among those.
   FailureStreaks FailureStreaksIn(const reports::Interval& time) const;
   // The length of the longest part of `time` without a response.
   Nanos LongestSilence(const reports::Interval& time) const;
   // When the `count`-th latest call that has returned was made; unset if there
   // are fewer.
-  std::optional<Nanos> StartOfLast(std::size_t count) const;
+  std::optional<Nanos> StartOfNthLatestCall(std::size_t count) const;
   // When the first answered call from `since` on was made.
   std::optional<Nanos> FirstSuccessSince(Nanos since) const;
   // When the last response before `time` came; 0 if none did.
@@ -61,14 +63,14 @@ class StreamCalls {
  private:
   bool IsOutage(const reports::Interval& time) const;
 
-  bool lossy_ = false;
-  std::uint64_t min_waiting_ = 1;
+  bool tolerates_loss_ = false;
+  std::uint64_t min_waiting_calls_ = 1;
   // Times, ascending.
-  std::vector<Nanos> calls_;
-  std::vector<Nanos> completed_calls_;
-  std::vector<Nanos> successful_calls_;
-  std::vector<Nanos> returns_;
-  std::vector<Nanos> responses_;
+  std::vector<Nanos> call_times_;
+  std::vector<Nanos> completed_call_times_;
+  std::vector<Nanos> successful_call_times_;
+  std::vector<Nanos> return_times_;
+  std::vector<Nanos> response_times_;
 };
 
 using CallsByStream = std::map<Stream, StreamCalls>;
@@ -76,25 +78,26 @@ using CallsByStream = std::map<Stream, StreamCalls>;
 // A view of the calls in a history, from a time on.
 struct CallsView {
   const reports::History& history;
-  reports::GroupOf group_of;  // empty: there is one group
-  std::uint32_t clients = 0;  // the workload's clients are 1 to `clients`
+  reports::GroupOfKeyFn group_of;  // empty: there is one group
+  std::uint32_t clients = 0;       // the workload's clients are 1 to `clients`
   // The network loses messages without a fault, and one lost message keeps a
   // write waiting until its deadline.
-  bool loses_writes = false;
+  bool network_loses_writes = false;
   // Calls with this error do not count, because the scenario asks for it.
   Slice expected_error{};
 
   // The workload's calls that had not returned before `since`. All writes of
-  // one key count as Request::kPut.
-  CallsByStream Since(Nanos since) const;
-  // Like Since, but with a stream for each kind of write.
+  // one key count as RequestKind::kPut.
+  CallsByStream ByStreamSince(Nanos since) const;
+  // Like ByStreamSince, but with a stream for each kind of write.
   CallsByStream ByKindSince(Nanos since) const;
-  // The error of the last failed call of this stream of Since; may be empty.
+  // The error of the last failed call of this stream of ByStreamSince; may be
+  // empty.
   std::string LastError(const Stream& stream) const;
   // The streams in which a call of any client, made from `since` on, succeeded.
   std::set<Stream> SucceededSince(Nanos since) const;
   // The kinds of request that the workload has made.
-  std::set<Request> RequestsMade() const;
+  std::set<RequestKind> RequestsMade() const;
 };
 
 }  // namespace wringer::sim

@@ -28,12 +28,12 @@ constexpr std::uint64_t kMinBaselineResponses = 5;
 
 // Success rates, in parts per million.
 constexpr std::int64_t kFullRatePpm = 1'000'000;
-constexpr std::int64_t kSuspiciousDrop = 100'000;
-constexpr std::int64_t kFailingDrop = 150'000;
+constexpr std::int64_t kSuspiciousDropPpm = 100'000;
+constexpr std::int64_t kFailingDropPpm = 150'000;
 // Smaller drops count for a system that has almost no errors without faults.
 constexpr std::int64_t kErrorFreeRatePpm = 995'000;
-constexpr std::int64_t kSuspiciousDropIfClean = 30'000;
-constexpr std::int64_t kFailingDropIfClean = 50'000;
+constexpr std::int64_t kSuspiciousDropIfErrorFree = 30'000;
+constexpr std::int64_t kFailingDropIfErrorFree = 50'000;
 // Below this rate in the control run, the rate depends on details such as which
 // node leads. Only a drop to less than a third is then a failure.
 constexpr std::int64_t kHealthyRate = 800'000;
@@ -43,9 +43,9 @@ constexpr std::int64_t kMinZSquared = 16;
 constexpr std::uint64_t kMinFailures = 8;
 // Against a control run without errors, z squared is about the number of
 // failures.
-constexpr std::uint64_t kEnoughFailures = kMinZSquared * 3 / 2;
+constexpr std::uint64_t kConclusiveFailures = kMinZSquared * 3 / 2;
 constexpr std::uint64_t kConclusiveCalls =
-    kEnoughFailures * kFullRatePpm / kFailingDropIfClean;
+    kConclusiveFailures * kFullRatePpm / kFailingDropIfErrorFree;
 
 constexpr std::int64_t kSuspiciousThroughputPercent = 60;
 constexpr std::uint64_t kFailingThroughputPercent = 50;
@@ -54,10 +54,10 @@ constexpr std::uint64_t kFailingThroughputPercent = 50;
 constexpr Nanos kFailingLatencyFactor = 10;
 constexpr Nanos kFailingExtraLatency = 100 * kMillisecond;
 
-Tally Total(const CallsByStream& streams, const Interval& time) {
+Tally TallyAllStreams(const CallsByStream& streams, const Interval& time) {
   Tally total;
   for (const auto& [stream, calls] : streams) {
-    const Tally part = calls.Completed(time);
+    const Tally part = calls.TallyCompleted(time);
     total.ok += part.ok;
     total.all += part.all;
   }
@@ -66,15 +66,14 @@ Tally Total(const CallsByStream& streams, const Interval& time) {
 
 // The successful calls in the parts of `time` without a burst or a pause, and
 // the length of these parts.
-std::pair<std::uint64_t, Nanos> AtUsualLoad(const CallsByStream& calls,
-                                            const LoadCurve& load,
-                                            const Interval& time) {
+std::pair<std::uint64_t, Nanos> ThroughputAtUsualLoad(
+    const CallsByStream& calls, const LoadCurve& load, const Interval& time) {
   std::uint64_t responses = 0;
   Nanos length = 0;
   for (Nanos at = time.from_ns; at < time.to_ns; at = load.NextChange(at)) {
-    if (load.InBurst(at) || load.At(at) == 0) continue;
+    if (load.InBurst(at) || load.FactorAt(at) == 0) continue;
     const Interval part{at, std::min(load.NextChange(at), time.to_ns)};
-    responses += Total(calls, part).ok;
+    responses += TallyAllStreams(calls, part).ok;
     length += part.length();
   }
   return {responses, length};
@@ -92,7 +91,7 @@ std::uint64_t CallsPerHundredSamples(const Tally& calls,
                                      const FailureStreaks& runs) {
   const std::uint64_t failed = calls.all - calls.ok;
   if (failed == 0) return 100;
-  const Wide calls_per_100 = Wide{100} * runs.squares * calls.ok /
+  const Wide calls_per_100 = Wide{100} * runs.sum_of_squares * calls.ok /
                              (Wide{failed} * (calls.all + failed));
   return std::uint64_t(std::max<Wide>(100, calls_per_100));
 }
@@ -107,12 +106,12 @@ bool IsSignificant(const Tally& a, const Tally& b,
              calls_per_100_samples;
 }
 
-bool MostFail(const Tally& calls) { return 2 * calls.ok < calls.all; }
+bool MostCallsFail(const Tally& calls) { return 2 * calls.ok < calls.all; }
 
 // A system that is down most of the time, again and again, needs no statistics.
 // Two outages may still fill most of a short window by chance.
 bool IsMostlyDown(const Tally& calls, const FailureStreaks& runs) {
-  return runs.count > 2 && MostFail(calls);
+  return runs.count > 2 && MostCallsFail(calls);
 }
 
 bool HasSignificantOutages(const Tally& ours, const FailureStreaks& runs,
@@ -125,12 +124,12 @@ bool FailsMoreOften(const Tally& ours, const Tally& usual) {
   if (ours.all == 0 || usual.all == 0) return false;
   const std::int64_t usual_rate = usual.OkPerMillion();
   return ours.OkPerMillion() < usual_rate - (usual_rate >= kErrorFreeRatePpm
-                                                 ? kFailingDropIfClean
-                                                 : kFailingDrop) &&
+                                                 ? kFailingDropIfErrorFree
+                                                 : kFailingDropPpm) &&
          IsSignificant(ours, usual);
 }
 
-bool MayDependOnRoles(const Tally& ours, const Tally& usual) {
+bool DropMayBeDueToNodeRoles(const Tally& ours, const Tally& usual) {
   return usual.OkPerMillion() < kHealthyRate &&
          3 * ours.OkPerMillion() >= usual.OkPerMillion();
 }
@@ -138,10 +137,10 @@ bool MayDependOnRoles(const Tally& ours, const Tally& usual) {
 // The calls of the worst window that is as long as `own` and ends by `end`.
 // The first quarter of the time until `own` ends is warm-up.
 Tally WorstWindow(const StreamCalls& calls, const Interval& own, Nanos end) {
-  Tally worst = calls.Completed(own);
+  Tally worst = calls.TallyCompleted(own);
   const Nanos step = std::max(own.length(), kMinWindow) / 4;
   for (Nanos from = end - own.length(); from >= own.to_ns / 4; from -= step) {
-    const Tally tally = calls.Completed({from, from + own.length()});
+    const Tally tally = calls.TallyCompleted({from, from + own.length()});
     if (tally.all >= kWindowCalls &&
         tally.OkPerMillion() < worst.OkPerMillion()) {
       worst = tally;
@@ -157,17 +156,17 @@ SuccessRate::SuccessRate(const CallsByStream& calls, Nanos first_fault,
                          bool compares_throughput) {
   const Interval before{0, first_fault};
   for (const auto& [stream, its_calls] : calls) {
-    before_faults_[stream] = its_calls.Completed(before);
+    tallies_before_faults_[stream] = its_calls.TallyCompleted(before);
   }
   if (!compares_throughput) return;
   std::tie(baseline_responses_, baseline_length_) =
-      AtUsualLoad(calls, load, before);
+      ThroughputAtUsualLoad(calls, load, before);
   if (baseline_responses_ >= kMinBaselineResponses) return;
   // The first fault came too early, so take the best second of the load.
   baseline_length_ = kSecond;
   for (Nanos at = 0; at < load_ended; at += kSecond / 2) {
     const auto [responses, length] =
-        AtUsualLoad(calls, load, {at, at + kSecond});
+        ThroughputAtUsualLoad(calls, load, {at, at + kSecond});
     if (responses <= baseline_responses_) continue;
     baseline_responses_ = responses;
     baseline_length_ = length;
@@ -176,14 +175,14 @@ SuccessRate::SuccessRate(const CallsByStream& calls, Nanos first_fault,
 
 bool SuccessRate::HasNormalErrors(const Stream& stream,
                                   const Tally& calls) const {
-  const auto before = before_faults_.find(stream);
-  const bool known =
-      before != before_faults_.end() && before->second.all >= kMinBaselineCalls;
+  const auto before = tallies_before_faults_.find(stream);
+  const bool known = before != tallies_before_faults_.end() &&
+                     before->second.all >= kMinBaselineCalls;
   const std::int64_t usual =
       known ? before->second.OkPerMillion() : kFullRatePpm;
   return calls.OkPerMillion() >= usual - (usual >= kErrorFreeRatePpm
-                                              ? kSuspiciousDropIfClean
-                                              : kSuspiciousDrop);
+                                              ? kSuspiciousDropIfErrorFree
+                                              : kSuspiciousDropPpm);
 }
 
 bool SuccessRate::HasNormalThroughput(const Tally& calls, Nanos length) const {
@@ -195,9 +194,9 @@ bool SuccessRate::StreamLooksRecovered(const Stream& stream,
                                        const StreamCalls& calls,
                                        const Interval& calm) const {
   const auto last = [&](std::size_t count) -> std::optional<Tally> {
-    const std::optional<Nanos> start = calls.StartOfLast(count);
+    const std::optional<Nanos> start = calls.StartOfNthLatestCall(count);
     if (start < calm.from_ns) return std::nullopt;
-    return calls.Completed(
+    return calls.TallyCompleted(
         {std::min(*start, LatestWindow(calm).from_ns), calm.to_ns});
   };
   if (const auto many = last(kLongWindowCalls);
@@ -211,27 +210,28 @@ bool SuccessRate::StreamLooksRecovered(const Stream& stream,
   // first success.
   const std::optional<Nanos> first = calls.FirstSuccessSince(calm.from_ns);
   if (!first) return false;
-  const Tally since_first = calls.Completed({*first, calm.to_ns});
+  const Tally since_first = calls.TallyCompleted({*first, calm.to_ns});
   return since_first.ok == since_first.all;
 }
 
 bool SuccessRate::LooksRecovered(const CallsByStream& calls,
                                  const Interval& calm) const {
   const Interval window = LatestWindow(calm);
-  return calm.length() >= kMinWindow && Total(calls, calm).ok >= kWindowCalls &&
-         HasNormalThroughput(Total(calls, window), window.length()) &&
+  return calm.length() >= kMinWindow &&
+         TallyAllStreams(calls, calm).ok >= kWindowCalls &&
+         HasNormalThroughput(TallyAllStreams(calls, window), window.length()) &&
          absl::c_all_of(calls, [&](const auto& one) {
            return StreamLooksRecovered(one.first, one.second, calm);
          });
 }
 
-std::vector<Outage> SuccessRate::Suspects(const CallsByStream& calls,
-                                          const Interval& time) const {
+std::vector<Outage> SuccessRate::SuspectedOutages(const CallsByStream& calls,
+                                                  const Interval& time) const {
   std::vector<Outage> suspects;
   Nanos silence = time.length();
   for (const auto& [stream, its_calls] : calls) {
     silence = std::min(silence, its_calls.LongestSilence(time));
-    const Tally tally = its_calls.Completed(time);
+    const Tally tally = its_calls.TallyCompleted(time);
     if (tally.all - tally.ok < kMinFailures || HasNormalErrors(stream, tally)) {
       continue;
     }
@@ -239,9 +239,9 @@ std::vector<Outage> SuccessRate::Suspects(const CallsByStream& calls,
                         .time = time,
                         .calls = tally,
                         .kind = Outage::Kind::kErrors,
-                        .runs = its_calls.FailureStreaksIn(time)});
+                        .failure_streaks = its_calls.FailureStreaksIn(time)});
   }
-  const Tally total = Total(calls, time);
+  const Tally total = TallyAllStreams(calls, time);
   if (!calls.empty() && time.length() >= kMinWindow &&
       !HasNormalThroughput(total, time.length())) {
     suspects.push_back({.stream = calls.begin()->first,
@@ -254,9 +254,9 @@ std::vector<Outage> SuccessRate::Suspects(const CallsByStream& calls,
 }
 
 bool HasEnoughCalls(const CallsByStream& streams, const Interval& time) {
-  return Total(streams, time).all >= kWindowCalls &&
+  return TallyAllStreams(streams, time).all >= kWindowCalls &&
          absl::c_all_of(streams, [&](const auto& one) {
-           const Tally calls = one.second.Completed(time);
+           const Tally calls = one.second.TallyCompleted(time);
            return calls.ok == calls.all || calls.all >= kLongWindowCalls;
          });
 }
@@ -264,24 +264,24 @@ bool HasEnoughCalls(const CallsByStream& streams, const Interval& time) {
 bool IsConclusive(const CallsByStream& streams, const Interval& time) {
   return HasEnoughCalls(streams, time) &&
          absl::c_all_of(streams, [&](const auto& one) {
-           const Tally calls = one.second.Completed(time);
+           const Tally calls = one.second.TallyCompleted(time);
            return calls.OkPerMillion() >=
-                      kFullRatePpm - kSuspiciousDropIfClean ||
-                  calls.all - calls.ok >= kEnoughFailures ||
+                      kFullRatePpm - kSuspiciousDropIfErrorFree ||
+                  calls.all - calls.ok >= kConclusiveFailures ||
                   calls.all >= kConclusiveCalls || calls.all == 0;
          });
 }
 
 bool HasEnoughOutages(const CallsByStream& streams, const Interval& time) {
   return absl::c_all_of(streams, [&](const auto& one) {
-    const Tally calls = one.second.Completed(time);
+    const Tally calls = one.second.TallyCompleted(time);
     const FailureStreaks runs = one.second.FailureStreaksIn(time);
     const std::uint64_t per_100 = CallsPerHundredSamples(calls, runs);
     return calls.all == 0 ||
-           calls.OkPerMillion() >= kFullRatePpm - kSuspiciousDropIfClean ||
+           calls.OkPerMillion() >= kFullRatePpm - kSuspiciousDropIfErrorFree ||
            IsMostlyDown(calls, runs) ||
            (runs.count >= kMinFailures &&
-            100 * (calls.all - calls.ok) >= kEnoughFailures * per_100) ||
+            100 * (calls.all - calls.ok) >= kConclusiveFailures * per_100) ||
            100 * calls.all >= kConclusiveCalls * per_100;
   });
 }
@@ -289,22 +289,22 @@ bool HasEnoughOutages(const CallsByStream& streams, const Interval& time) {
 bool IsWorseThanControl(const CallsByStream& control, Nanos control_end,
                         std::uint32_t nodes, Outage* suspect) {
   const Tally& ours = suspect->calls;
-  Tally& usual = suspect->control;
+  Tally& usual = suspect->control_run_calls;
   if (suspect->kind == Outage::Kind::kSlow) {
-    usual = Total(control, suspect->time);
+    usual = TallyAllStreams(control, suspect->time);
     return usual.ok >= kWindowCalls &&
            100 * ours.ok < kFailingThroughputPercent * usual.ok;
   }
   const auto calls = control.find(suspect->stream);
   if (calls == control.end()) return false;
-  usual = calls->second.Completed(suspect->time);
+  usual = calls->second.TallyCompleted(suspect->time);
   if (!FailsMoreOften(ours, usual)) return false;
   // If calls fail even without faults, they may do so in episodes, such as lock
   // convoys. One window of the control run is then no fair comparison.
   if (usual.OkPerMillion() >= kErrorFreeRatePpm) return true;
   const Tally worst = WorstWindow(calls->second, suspect->time, control_end);
   if (!FailsMoreOften(ours, worst) ||
-      (nodes > 1 && MayDependOnRoles(ours, worst))) {
+      (nodes > 1 && DropMayBeDueToNodeRoles(ours, worst))) {
     suspect->waiver = Waiver::kUnsteady;
   }
   return true;
@@ -313,19 +313,20 @@ bool IsWorseThanControl(const CallsByStream& control, Nanos control_end,
 bool IsBasedOnFewOutages(const Outage& suspect) {
   const Tally& ours = suspect.calls;
   if (suspect.kind != Outage::Kind::kSlow) {
-    return !IsMostlyDown(ours, suspect.runs) &&
-           !HasSignificantOutages(ours, suspect.runs, suspect.control);
+    return !IsMostlyDown(ours, suspect.failure_streaks) &&
+           !HasSignificantOutages(ours, suspect.failure_streaks,
+                                  suspect.control_run_calls);
   }
   // The throughput must also be too low outside the longest outage.
   const Nanos length = suspect.time.length();
   return Wide{100} * ours.ok * length >= Wide{kFailingThroughputPercent} *
-                                             suspect.control.ok *
+                                             suspect.control_run_calls.ok *
                                              (length - suspect.longest_silence);
 }
 
 bool NeedsLongerControl(const Outage& suspect) {
   return !suspect.waiver && suspect.kind != Outage::Kind::kSlow &&
-         suspect.control.OkPerMillion() < kHealthyRate;
+         suspect.control_run_calls.OkPerMillion() < kHealthyRate;
 }
 
 // The median of a control run is hardly below `fastest`, so a system that is
@@ -339,20 +340,21 @@ bool IsSuspectSample(const NodeSample& sample, Nanos fastest) {
 std::string DescribeDegradation(const NodeSample& sample,
                                 const NodeSample& control) {
   const std::string requests = absl::StrCat(
-      sample.request == Request::kGet           ? "reads"
-      : sample.request == Request::kTransaction ? "transactions"
-      : sample.request == Request::kDelete      ? "deletes"
-      : sample.request == Request::kCas         ? "compare-and-sets"
-                                                : "writes",
+      sample.request == RequestKind::kGet           ? "reads"
+      : sample.request == RequestKind::kTransaction ? "transactions"
+      : sample.request == RequestKind::kDelete      ? "deletes"
+      : sample.request == RequestKind::kCas         ? "compare-and-sets"
+                                                    : "writes",
       sample.key.value_or("").empty() ? "" : " of \"" + *sample.key + "\"");
   const auto failures = [](const Tally& calls) {
     return absl::StrCat(calls.all - calls.ok, " of ", calls.all);
   };
   constexpr Slice kControl = " in a run without faults";
   if (FailsMoreOften(sample.calls, control.calls) &&
-      !MayDependOnRoles(sample.calls, control.calls) &&
-      (MostFail(sample.calls) ||
-       HasSignificantOutages(sample.calls, sample.runs, control.calls))) {
+      !DropMayBeDueToNodeRoles(sample.calls, control.calls) &&
+      (MostCallsFail(sample.calls) ||
+       HasSignificantOutages(sample.calls, sample.failure_streaks,
+                             control.calls))) {
     return absl::StrCat("fails ", failures(sample.calls), " ", requests,
                         ", versus ", failures(control.calls), kControl);
   }
@@ -370,9 +372,10 @@ std::string DescribeDegradation(const NodeSample& sample,
 std::string DescribeFewerServingNodes(const std::vector<NodeSample>& samples,
                                       const std::vector<NodeSample>& control,
                                       std::size_t index) {
-  const Request request = samples[index].request;
+  const RequestKind request = samples[index].request;
   const auto serves = [request](const NodeSample& one) {
-    return one.counted && one.request == request && one.calls.ok > 0;
+    return one.is_single_call_probe && one.request == request &&
+           one.calls.ok > 0;
   };
   const auto ours = absl::c_count_if(samples, serves);
   const auto usual = absl::c_count_if(control, serves);
@@ -381,7 +384,8 @@ std::string DescribeFewerServingNodes(const std::vector<NodeSample>& samples,
       usual < 2) {
     return "";
   }
-  return absl::StrCat("fails ", request == Request::kGet ? "reads" : "writes",
+  return absl::StrCat("fails ",
+                      request == RequestKind::kGet ? "reads" : "writes",
                       "; nodes that serve them: ", ours, ", versus ", usual,
                       " in a run without faults");
 }

@@ -28,9 +28,9 @@ class SuccessRate {
   bool LooksRecovered(const CallsByStream& calls,
                       const reports::Interval& calm) const;
   // The streams that did worse in `time` than expected, as outages without
-  // Outage::control.
-  std::vector<Outage> Suspects(const CallsByStream& calls,
-                               const reports::Interval& time) const;
+  // Outage::control_run_calls.
+  std::vector<Outage> SuspectedOutages(const CallsByStream& calls,
+                                       const reports::Interval& time) const;
 
  private:
   bool StreamLooksRecovered(const Stream& stream, const StreamCalls& calls,
@@ -38,7 +38,7 @@ class SuccessRate {
   bool HasNormalErrors(const Stream& stream, const reports::Tally& calls) const;
   bool HasNormalThroughput(const reports::Tally& calls, Nanos length) const;
 
-  std::map<Stream, reports::Tally> before_faults_;
+  std::map<Stream, reports::Tally> tallies_before_faults_;
   // Successful calls of all streams in a time; both 0 if not compared.
   std::uint64_t baseline_responses_ = 0;
   Nanos baseline_length_ = 0;
@@ -74,8 +74,8 @@ bool IsSuspectSample(const NodeSample& sample, Nanos fastest);
 // faults". Empty unless `sample` is clearly worse than `control`.
 std::string DescribeDegradation(const NodeSample& sample,
                                 const NodeSample& control);
-// The same for samples[index], which is NodeSample::counted. `control` has the
-// corresponding samples.
+// The same for samples[index], which is NodeSample::is_single_call_probe.
+// `control` has the corresponding samples.
 std::string DescribeFewerServingNodes(const std::vector<NodeSample>& samples,
                                       const std::vector<NodeSample>& control,
                                       std::size_t index);

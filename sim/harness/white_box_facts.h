@@ -15,7 +15,7 @@
 namespace wringer::sim {
 
 // A violation that an oracle saw while the run went on.
-struct Finding {
+struct OracleViolation {
   Nanos at = 0;
   std::uint64_t event = 0;  // number of the world's event
   NodeId node;
@@ -48,11 +48,11 @@ struct Leak {
 };
 
 // What the oracles of a run did with one rule.
-struct OracleUse {
-  bool checked = false;         // they had something to check
-  std::optional<Waiver> off{};  // why they stopped checking
+struct RuleCheckStatus {
+  bool checked = false;            // they had something to check
+  std::optional<Waiver> waiver{};  // why they stopped checking
 };
-using OracleUses = std::array<OracleUse, kRuleCount>;  // by Rule
+using RuleCheckStatuses = std::array<RuleCheckStatus, kRuleCount>;  // by Rule
 
 }  // namespace wringer::sim
 

@@ -78,14 +78,15 @@ std::vector<std::string> ChangedHostFiles(const std::vector<HostFile>& files,
 std::string HostDescription() {
   const std::string release = ReadText("/proc/sys/kernel/osrelease");
   return absl::StrCat("Linux ", absl::StripAsciiWhitespace(release), ", ",
-                      cpu::VisibleName());
+                      cpu::VisibleModelName());
 }
 
 std::vector<std::string> CpuFeatures() { return cpu::VisibleFeatures(); }
 
 void Audit::AddHostFilesOf(const Audit& other) {
-  for (const auto paths : {&HostUsage::opened, &HostUsage::listed,
-                           &HostUsage::missing, &HostUsage::looked_up}) {
+  for (const auto paths :
+       {&HostUsage::opened_files, &HostUsage::listed_directories,
+        &HostUsage::missing_paths, &HostUsage::looked_up_paths}) {
     const StringSet& more = other.host_usage_.*paths;
     (host_usage_.*paths).insert(more.begin(), more.end());
   }
@@ -93,15 +94,17 @@ void Audit::AddHostFilesOf(const Audit& other) {
 
 std::vector<HostFile> Audit::HostFiles() const {
   std::vector<HostFile> files;
-  for (const std::string& path : host_usage_.opened) {
+  for (const std::string& path : host_usage_.opened_files) {
     files.push_back({path, Hash64(ReadText(host_usage_.view.RealPath(path)))});
   }
   return files;
 }
 
-void Audit::Add(std::uint64_t value) { digest_ = Mix64(digest_ ^ value); }
+void Audit::AddToDigest(std::uint64_t value) {
+  digest_ = Mix64(digest_ ^ value);
+}
 
-void Audit::AddBytes(Slice bytes) { Add(Hash64(bytes)); }
+void Audit::AddBytesToDigest(Slice bytes) { AddToDigest(Hash64(bytes)); }
 
 void Audit::AddSyscall(SyscallRecord call, Slice data) {
   call.data_hash = Hash64(data);

@@ -71,8 +71,8 @@ class Audit {
   const HostUsage& host_usage() const { return host_usage_; }
 
   // ---- for the supervisor ----
-  void Add(std::uint64_t value);
-  void AddBytes(Slice bytes);
+  void AddToDigest(std::uint64_t value);
+  void AddBytesToDigest(Slice bytes);
   void AddSyscall(SyscallRecord call, Slice data);
   void AddHostFilesOf(const Audit& other);
   HostUsage& host_usage() { return host_usage_; }

@@ -15,14 +15,15 @@ namespace wringer::sim::guest {
 class ProgramCoverage {
  public:
   struct Package {
-    std::uint32_t functions = 0;
-    std::vector<std::uint32_t> reached{};  // numbered within the package
+    std::uint32_t function_count = 0;
+    // Numbered within the package.
+    std::vector<std::uint32_t> reached_functions{};
   };
 
   // `packages` has the package of each function.
   explicit ProgramCoverage(std::vector<std::string> packages);
 
-  std::size_t size() const { return packages_.size(); }
+  std::size_t size() const { return package_of_function_.size(); }
   bool reached(std::size_t function) const { return reached_[function]; }
   void MarkReached(std::size_t function);
   // Returns, by package, what was reached since the last call. The first call
@@ -30,8 +31,8 @@ class ProgramCoverage {
   StringMap<Package> TakeNewlyReached();
 
  private:
-  std::vector<std::string> packages_;
-  std::vector<std::uint32_t> numbers_;  // within the package
+  std::vector<std::string> package_of_function_;
+  std::vector<std::uint32_t> index_in_package_;  // within the package
   std::vector<bool> reached_;
   StringMap<Package> totals_;
   StringMap<Package> newly_reached_;

@@ -69,8 +69,8 @@ struct GuestNode {
   // "NAME=value". It adds to, or replaces, PATH, HOME and TZ. The last value
   // of a name counts.
   std::vector<std::string> environment{};
-  bool is_set_up = false;     // the disk already has the result of `setup`
-  int stop_signal = SIGTERM;  // see Guests::Terminate
+  bool setup_is_done = false;  // the disk already has the result of `setup`
+  int stop_signal = SIGTERM;   // see Guests::Terminate
 };
 
 // One start of a shell command, with all its child processes.
@@ -170,32 +170,33 @@ struct SiteEvent {
   // Relative to the disk, which is "."; of a rename, the old path. Or
   // kOutputFile. Or kSocketFile, followed by " on PORT" or " to PORT" if known.
   std::string file{};
-  bool truncates = false;    // an open with O_TRUNC
-  std::string text{};        // for kOutputFile: the start of what it prints
-  std::uint64_t ticket = 0;  // for Guests::Release
+  bool truncates = false;     // an open with O_TRUNC
+  std::string text{};         // for kOutputFile: the start of what it prints
+  std::uint64_t hold_id = 0;  // for Guests::ReleaseHeldThread
 };
 inline constexpr char kSocketFile[] = "socket";
 inline constexpr char kOutputFile[] = "<output>";
 
 // A syscall that a SiteEvent can have, and how it names its file.
 struct SiteSyscall {
-  enum class File : std::uint8_t {
+  enum class FileArgument : std::uint8_t {
     kDescriptor,  // the first argument
     kPath,        // the first argument
     kPathAt,      // the second argument, relative to the first
   };
   Slice name;
-  File file = File::kDescriptor;
+  FileArgument file_argument = FileArgument::kDescriptor;
   // Flags follow the path, and only O_CREAT or O_TRUNC make the call a site.
-  bool opens = false;
-  bool reads = false;  // a site only for a file on the disk, not for a socket
+  bool is_open_call = false;
+  // A site only for a file on the disk, not for a socket.
+  bool is_read_call = false;
 };
 inline constexpr auto kSiteSyscalls = [] {
-  using enum SiteSyscall::File;
-  return std::to_array<SiteSyscall>({{.name = "read", .reads = true},
-                                     {.name = "readv", .reads = true},
-                                     {.name = "pread64", .reads = true},
-                                     {.name = "preadv", .reads = true},
+  using enum SiteSyscall::FileArgument;
+  return std::to_array<SiteSyscall>({{.name = "read", .is_read_call = true},
+                                     {.name = "readv", .is_read_call = true},
+                                     {.name = "pread64", .is_read_call = true},
+                                     {.name = "preadv", .is_read_call = true},
                                      {"write"},
                                      {"writev"},
                                      {"pwrite64"},
@@ -226,9 +227,9 @@ inline constexpr auto kSiteSyscalls = [] {
 // A thread is at the entry of a function, and has not executed any of it.
 struct FunctionEntry {
   NodeId node{};
-  Nanos at = 0;              // as in a SiteEvent
-  Slice function{};          // demangled, without parameters
-  std::uint64_t ticket = 0;  // for Guests::Release
+  Nanos at = 0;               // as in a SiteEvent
+  Slice function{};           // demangled, without parameters
+  std::uint64_t hold_id = 0;  // for Guests::ReleaseHeldThread
 };
 
 struct GuestOptions {
@@ -236,7 +237,7 @@ struct GuestOptions {
   // at their guest paths. They cannot change any of them. A directory of the
   // project also appears at its real path, which programs may have compiled in.
   std::vector<std::string> host_directories{};
-  HostView view{};
+  HostView host_view{};
   // The texts of files that all guests find in kFilesDirectory, read-only, by
   // name.
   StringMap<std::string> files{};
@@ -244,7 +245,7 @@ struct GuestOptions {
   bool audit = false;
   // A thread that uses this much real CPU time without a syscall is killed,
   // and reported as unsupported.
-  Nanos compute_limit = 30 * kSecond;
+  Nanos max_cpu_without_syscall = 30 * kSecond;
   bool parks_go_monitor = false;  // see kernel/go_monitor.h
   // Each call is an event of the world that belongs to no node, so these may
   // call any function of Guests.
@@ -259,9 +260,9 @@ struct GuestOptions {
   // The thread that has made the call waits until this has returned.
   std::function<void(const DiskTriggerEvent&)> on_disk_trigger{};
   // Unlike the others, this is called during a turn of the node, and may call
-  // no function of Guests. If it returns true, the thread waits for Release
-  // while all others go on. It is not called during `setup`. Slows a run by
-  // about 10 %.
+  // no function of Guests. If it returns true, the thread waits for
+  // ReleaseHeldThread while all others go on. It is not called during `setup`.
+  // Slows a run by about 10 %.
   std::function<bool(const SiteEvent&)> on_site{};
   // These three may call no function of Guests either, and do not change the
   // run.
@@ -293,16 +294,16 @@ struct GuestOptions {
 
 // Something that a guest did and the supervisor cannot simulate. A run with
 // one of these must not pass.
-struct Unsupported {
+struct UnsupportedFeature {
   std::string program{};  // "redis-server"
   std::string what{};     // "semop", "futex operation 6"
   std::uint64_t count = 0;
-  bool operator==(const Unsupported&) const = default;
+  bool operator==(const UnsupportedFeature&) const = default;
 };
 
 // A request of a guest that failed because of the simulation or the sandbox.
 // Programs often have a fallback, so a refusal alone does not fail a run.
-struct Refusal {
+struct RefusedRequest {
   std::string program{};  // "mongod"
   std::string what{};     // "io_uring_setup", "write to /var/lib/mongodb"
   int error = 0;          // the errno that the program got
@@ -318,7 +319,7 @@ inline constexpr char kInstallHint[] =
     "its directory";
 
 struct GuestStats {
-  std::uint64_t calls = 0;
+  std::uint64_t syscalls = 0;
   // How often a thread was put to sleep in a loop that waits for another
   // thread without a syscall.
   std::uint64_t spin_loops = 0;
@@ -326,7 +327,7 @@ struct GuestStats {
 
 // Returns OK if this machine can run guests. Otherwise the message says why
 // not, and what to do. Starts and ends one process.
-absl::Status CheckMachine();
+absl::Status CheckHostCanRunGuests();
 
 // No function yields. All must be called on the thread that called Create, and
 // PowerOff and the destructor not on a fiber. While a Guests object exists,
@@ -343,12 +344,13 @@ class Guests {
 
   // ---- the life of a node ----
   // Powers the node on if it is off, and starts its setup or its command on the
-  // files that its disk has now. Fails as CheckMachine does. REQUIRES: !Up.
+  // files that its disk has now. Fails as CheckHostCanRunGuests does. REQUIRES:
+  // !Up.
   virtual absl::Status Start(NodeId node) = 0;
   // Like Start, but runs no command, so that a person can look at the disk.
   virtual absl::Status StartIdle(NodeId node) = 0;
   // True from Start until Kill or PowerOff, even if the command has exited.
-  virtual bool Up(NodeId node) const = 0;
+  virtual bool IsUp(NodeId node) const = 0;
   // Kills all processes. The machine stays on: peers get FIN or RST, and the
   // page cache survives. REQUIRES: Up.
   virtual void Kill(NodeId node) = 0;
@@ -380,10 +382,10 @@ class Guests {
   // Up.
   virtual void Pause(NodeId node) = 0;
   virtual void Resume(NodeId node) = 0;
-  virtual bool Paused(NodeId node) const = 0;
+  virtual bool IsPaused(NodeId node) const = 0;
   // Resumes the thread of a SiteEvent or FunctionEntry. Does nothing if it has
   // died.
-  virtual void Release(NodeId node, std::uint64_t ticket) = 0;
+  virtual void ReleaseHeldThread(NodeId node, std::uint64_t ticket) = 0;
   // Sends the node's stop signal: in a container to the entry point, as Docker
   // does, and elsewhere to all processes, as systemd does. REQUIRES: Up.
   virtual void Terminate(NodeId node) = 0;
@@ -400,11 +402,11 @@ class Guests {
 
   // The node's network stack, for simulated clients that run on the node. Null
   // while the node has no power; each power-on makes a new stack.
-  virtual NetworkStack* Stack(NodeId node) = 0;
+  virtual NetworkStack* NetworkStackOf(NodeId node) = 0;
 
   // ---- commands ----
   // Starts one more command beside the node's own. REQUIRES: Up.
-  virtual absl::StatusOr<CommandId> Run(NodeId node, Slice command) = 0;
+  virtual absl::StatusOr<CommandId> RunCommand(NodeId node, Slice command) = 0;
   // The node's own command since the last Start. Its id is known, and takes
   // input, while the setup still runs. REQUIRES: Up.
   virtual CommandId MainCommand(NodeId node) const = 0;
@@ -427,9 +429,10 @@ class Guests {
   virtual void CloseInput(CommandId command) = 0;
 
   // ---- what the run has done so far ----
-  virtual std::vector<Unsupported> unsupported() const = 0;  // sorted
+  virtual std::vector<UnsupportedFeature> unsupported_features()
+      const = 0;  // sorted
   // What was refused on the node since its last Start, the most recent first.
-  virtual std::vector<Refusal> refusals(NodeId node) const = 0;
+  virtual std::vector<RefusedRequest> refusals(NodeId node) const = 0;
   // Returns text to append to the message that a node has not started: the
   // head of a crash in its output, a fatal signal, the refusals, and advice
   // after kAdvicePrefix if there is any. Each line begins with a newline and is
@@ -448,10 +451,10 @@ class Guests {
   // ---- debugging; call these between events. REQUIRES: Up ----
   // Dumps each process of the node into `directory`. Those that have used the
   // most simulated CPU time come first. The run stays the same.
-  virtual absl::StatusOr<std::vector<ProcessDump>> Dump(
+  virtual absl::StatusOr<std::vector<ProcessDump>> DumpProcesses(
       NodeId node, const std::string& directory) const = 0;
   // The stacks of all threads of the node, as text.
-  virtual std::string Stacks(NodeId node) const = 0;
+  virtual std::string ThreadStacks(NodeId node) const = 0;
   // For each process with one thread, unless that waits for a connection, an
   // event or a child: "pause < rotate_log < main".
   virtual std::vector<std::string> BlockedProcesses(NodeId node) const = 0;

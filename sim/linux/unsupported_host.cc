@@ -4,10 +4,10 @@
 
 namespace wringer::sim::guest {
 
-std::string cpu::VisibleName() { return "an unsupported CPU"; }
+std::string cpu::VisibleModelName() { return "an unsupported CPU"; }
 std::vector<std::string> cpu::VisibleFeatures() { return {}; }
 
-absl::Status CheckMachine() {
+absl::Status CheckHostCanRunGuests() {
   return absl::UnimplementedError(
       "running programs as nodes requires Linux on x86-64 or arm64. Use such a "
       "machine, or a virtual machine that emulates one");
@@ -16,7 +16,7 @@ absl::Status CheckMachine() {
 absl::StatusOr<std::unique_ptr<Guests>> Guests::Create(SimNetwork*,
                                                        std::vector<GuestNode>,
                                                        GuestOptions) {
-  return CheckMachine();
+  return CheckHostCanRunGuests();
 }
 
 }  // namespace wringer::sim::guest

@@ -64,13 +64,13 @@ int PrintError(const std::string& message) {
 std::string CommandOf(const Request& request) {
   std::string line = absl::StrCat("wringer run ", ShellQuoted(request.name),
                                   " --seed ", sim::SeedText(request.seed));
-  line += sim::SetFlags(request.settings);
+  line += sim::FormatSetFlags(request.settings);
   if (!request.expect) absl::StrAppend(&line, " --no-expect");
   return line;
 }
 
 // Returns the ID of the last setting of the form "faults.timeline.ID={...}".
-std::string FaultOf(const std::vector<std::string>& settings) {
+std::string LastTimelineFaultId(const std::vector<std::string>& settings) {
   constexpr Slice kPlace = "faults.timeline.";
   for (std::size_t i = settings.size(); i-- > 0;) {
     const std::size_t end = settings[i].find("={");
@@ -91,10 +91,11 @@ std::string PageOf(const Request& request, sim::RunToReport run) {
         FindCauses(run.judged(), sim::SettingTrials::kSuggestedFixes, &reruns);
   }
   run.causes = &causes;
-  reports::RunReport report = sim::RunReportOf(run, FaultOf(request.settings));
+  reports::RunReport report =
+      sim::RunReportOf(run, LastTimelineFaultId(request.settings));
   // Only VerdictForPage has expected the violation.
-  if (!request.expect) report.expected_seen = false;
-  return absl::StrCat(playground::VerdictOf(run), "\n",
+  if (!request.expect) report.expected_violation_seen = false;
+  return absl::StrCat(playground::VerdictJson(run), "\n",
                       reports::RunPage(report));
 }
 
@@ -139,8 +140,8 @@ int Respond(const Request& request) {
   sim::RunOptions options;
   options.seed = request.seed;
   options.replay_line = CommandOf(request);
-  sim::ClusterScene recorder(*parsed.scenario,
-                             {.files = parsed.scenario->cluster.nodes == 1});
+  sim::ClusterScene recorder(
+      *parsed.scenario, {.records_files = parsed.scenario->cluster.nodes == 1});
   const bool scene = request.format == "scene";
   if (scene) options.run_observers.push_back(&recorder);
   const auto result = sim::Run(*parsed.scenario, options);
@@ -153,7 +154,7 @@ int Respond(const Request& request) {
   const sim::RunToReport run{*parsed.scenario, *result, verdict, request.name,
                              options.replay_line};
   const std::string answer =
-      scene ? playground::SceneJson(run, recorder.Take(result->load_began))
+      scene ? playground::SceneJson(run, recorder.TakeScene(result->load_began))
             : Respond(request, run);
   std::fwrite(answer.data(), 1, answer.size(), stdout);
   return sim::ExitCodeOf(verdict);

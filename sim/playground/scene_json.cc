@@ -48,17 +48,17 @@ void WriteOperations(const reports::History& history, JsonWriter* json) {
     json->Int(Micros(op.call_ns))
         .Int(DurationOf(op.call_ns, op.return_ns, reports::kNeverNs));
     json->Int(OutcomeOf(op)).String(history.name(op.node));
-    json->Uint(op.Observes() ? op.observed_tag : 0).End();
+    json->Uint(op.ObservesVersion() ? op.observed_tag : 0).End();
   }
   json->End();
 }
 
 void WriteScene(const reports::Scene& scene, JsonWriter* json) {
-  json->List("parties", scene.parties).Key("messages").Array();
+  json->List("parties", scene.participants).Key("messages").Array();
   for (const reports::SceneMessage& m : scene.messages) {
     json->Array().Int(Micros(m.sent_ns));
     json->Int(DurationOf(m.sent_ns, m.end_ns, reports::kNoEnd));
-    json->Int(m.from).Int(m.to).Int(m.kind).Uint(m.first).Uint(m.count);
+    json->Int(m.from).Int(m.to).Int(m.kind).Uint(m.subject_id).Uint(m.count);
     json->Int(m.lost ? 1 : 0).End();
   }
   json->End().Key("events").Array();
@@ -69,7 +69,7 @@ void WriteScene(const reports::Scene& scene, JsonWriter* json) {
   json->End().Key("files").Array();
   for (const reports::SceneFile& file : scene.files) {
     json->Array().Int(Micros(file.at_ns)).Int(file.node).String(file.path);
-    json->Int(file.bytes).Int(file.on_disk).End();
+    json->Int(file.bytes).Int(file.durable_bytes).End();
   }
   json->End();
   reports::WriteShards(scene, json);
@@ -79,9 +79,10 @@ void WriteFaults(const sim::RunResult& result, JsonWriter* json) {
   json->Key("faults").Array();
   for (const sim::LedgerEntry& entry : result.ledger.entries()) {
     if (!entry.fired) continue;
-    const Nanos end = entry.instantaneous   ? entry.fired_at
-                      : entry.ended_at >= 0 ? entry.ended_at
-                                            : result.ended - result.load_began;
+    const Nanos end = entry.instantaneous ? entry.fired_at
+                      : entry.ended_at >= 0
+                          ? entry.ended_at
+                          : result.ended_at - result.load_began;
     json->Object().Field("id", entry.fault.id);
     json->Field("kind", sim::NameOf(entry.fault.kind));
     json->Field("target", entry.target).Field("from", Micros(entry.fired_at));
@@ -97,16 +98,16 @@ void WriteFaults(const sim::RunResult& result, JsonWriter* json) {
 std::set<Tag> LostWrites(const sim::RunToReport& run) {
   const reports::History& history = run.result.history;
   std::set<Tag> lost;
-  if (sim::Kv(run.result).lost_by_logs) {
-    for (const auto op : *sim::Kv(run.result).lost_by_logs) {
+  if (sim::Kv(run.result).writes_lost_from_replicas) {
+    for (const auto op : *sim::Kv(run.result).writes_lost_from_replicas) {
       lost.insert(history.op(op).op_id);
     }
   }
   for (const reports::CheckResult& check : run.verdict.checks) {
     if (check.id != "lost-acks") continue;
     for (const reports::Finding& finding : check.findings) {
-      if (finding.victim_op == reports::kNoOp) continue;
-      lost.insert(history.op(finding.victim_op).op_id);
+      if (finding.missed_write == reports::kNoOp) continue;
+      lost.insert(history.op(finding.missed_write).op_id);
     }
   }
   return lost;
@@ -115,16 +116,17 @@ std::set<Tag> LostWrites(const sim::RunToReport& run) {
 void WriteVerdict(const sim::RunToReport& run, JsonWriter* json) {
   const reports::History& history = run.result.history;
   json->Field("digest", reports::DigestText(run.result.digest));
-  json->Field("passed", run.verdict.passed()).Field("command", run.replay);
+  json->Field("passed", run.verdict.passed())
+      .Field("command", run.replay_command);
   json->List("lost", LostWrites(run)).Key("wrong").Array();
   for (const reports::CheckResult& check : run.verdict.checks) {
     for (const reports::Finding& finding : check.findings) {
       if (finding.proof_op == reports::kNoOp ||
-          finding.victim_op == reports::kNoOp) {
+          finding.missed_write == reports::kNoOp) {
         continue;
       }
       json->Array().Uint(history.op(finding.proof_op).op_id);
-      json->Uint(history.op(finding.victim_op).op_id).End();
+      json->Uint(history.op(finding.missed_write).op_id).End();
     }
   }
   json->End().Key("violations").Array();
@@ -145,7 +147,7 @@ void WriteVerdict(const sim::RunToReport& run, JsonWriter* json) {
 
 }  // namespace
 
-std::string VerdictOf(const sim::RunToReport& run) {
+std::string VerdictJson(const sim::RunToReport& run) {
   std::string out;
   JsonWriter json(&out);
   json.Object();
@@ -160,7 +162,7 @@ std::string SceneJson(const sim::RunToReport& run,
   JsonWriter json(&out);
   json.Object().Field("format", "wringer-scene-1");
   json.Field("load", Micros(run.result.load_ended));
-  json.Field("end", Micros(run.result.ended - run.result.load_began));
+  json.Field("end", Micros(run.result.ended_at - run.result.load_began));
   WriteOperations(run.result.history, &json);
   WriteScene(scene, &json);
   WriteFaults(run.result, &json);

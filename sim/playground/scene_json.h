@@ -4,7 +4,7 @@
 //   format, digest, passed, command
 //   load, end: when the load and the run ended. All times are microseconds
 //              since the load began
-//   parties: ["n1", "c1", ..]  as Scene::parties
+//   parties: ["n1", "c1", ..]  as Scene::participants
 //   keys: ["k0", ..]
 //   ops: [[id, client, kind, key, call, duration, outcome, node, seen], ..]
 //        kind: 0 get, 1 put, 2 delete, 3 cas; duration -1: the client still
@@ -34,7 +34,7 @@ namespace wringer::playground {
 
 // Returns only the verdict: one line of JSON with the fields digest, passed,
 // command, lost, wrong, violations and checks.
-std::string VerdictOf(const sim::RunToReport& run);
+std::string VerdictJson(const sim::RunToReport& run);
 std::string SceneJson(const sim::RunToReport& run, const reports::Scene& scene);
 
 }  // namespace wringer::playground

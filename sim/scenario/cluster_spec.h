@@ -31,7 +31,7 @@ struct ClusterSpec {
   std::uint32_t config_nodes = 3;  // members m1 .. mN of a raft config service
   // A supervisor restarts a halted node after this delay; 0: never.
   Nanos restart_halted = 1 * kSecond;
-  SystemData own;  // the keys that the system adds to [cluster]
+  SystemData system_data;  // the keys that the system adds to [cluster]
   bool operator==(const ClusterSpec&) const = default;
 };
 

@@ -59,7 +59,7 @@ ExpectationClass ClassOfExpectation(Slice key) {
   return row->kind;
 }
 
-std::vector<Slice> StatedKeys(const ExpectSpec& expect) {
+std::vector<Slice> NonDefaultExpectKeys(const ExpectSpec& expect) {
   ExpectSpec rest = expect;
   std::vector<Slice> keys;
   for (const Expectation& row : kExpectations) {

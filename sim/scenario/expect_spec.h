@@ -130,7 +130,7 @@ ExpectationClass ClassOfExpectation(Slice key);
 
 // The keys of [expect] whose values differ from the defaults, in the order of
 // the reference.
-std::vector<Slice> StatedKeys(const ExpectSpec& expect);
+std::vector<Slice> NonDefaultExpectKeys(const ExpectSpec& expect);
 
 // The part of `expect` that holds under any faults. Its expected violation is
 // permitted, but no longer required.
@@ -149,12 +149,12 @@ struct RegressionSpec {
 };
 
 // [known]: the failures that do not fail a sweep.
-struct KnownSpec {
+struct KnownFailuresSpec {
   std::string reason;
   std::optional<Ppm> max_rate;  // of the runs of each scenario
   std::vector<Signature> match;
 
-  bool operator==(const KnownSpec&) const = default;
+  bool operator==(const KnownFailuresSpec&) const = default;
 };
 
 // The run from which a capsule was shrunk.

@@ -2,7 +2,7 @@
 // kind.
 //
 //   InfoOf(FaultKind::kPowerLoss).name    == "power-loss"
-//   InfoOf(FaultKind::kPowerLoss).causes  == NodeState::kNoPower
+//   InfoOf(FaultKind::kPowerLoss).resulting_state == NodeState::kNoPower
 #ifndef WR_SIM_SCENARIO_FAULT_KIND_H_
 #define WR_SIM_SCENARIO_FAULT_KIND_H_
 
@@ -28,8 +28,9 @@ enum class FaultClass : std::uint8_t {
   kPowerLoss,  // also OS crashes; of one node or of all
   kPartition,  // cut, held and slowed links
   kClocks,     // pauses, wrong or stopped clocks, slow disks and CPUs
-  kDamage,     // lost disks, damaged media, lost writes, I/O errors, full disks
-  kConfig,     // an operator changes the primary, members or shards
+  // Lost disks, damaged media, lost writes, I/O errors, full disks.
+  kDiskDamage,
+  kConfig,  // an operator changes the primary, members or shards
 };
 
 // The state of a node, ordered from healthy to everything lost.
@@ -52,28 +53,28 @@ enum class FaultTargets : std::uint8_t {
 // How reports describe a fault. $0 is replaced by the nodes, $1 by
 // LedgerEntry::target.
 struct FaultPhrases {
-  const char* now;                 // a title: "disk of n2 is full"
-  const char* past = "";           // in a sentence: "the disk of n2 was full"
-  const char* now_many = nullptr;  // for several nodes, if it differs
-  const char* past_many = nullptr;
+  const char* present;    // a title: "disk of n2 is full"
+  const char* past = "";  // in a sentence: "the disk of n2 was full"
+  const char* present_plural = nullptr;  // for several nodes, if it differs
+  const char* past_plural = nullptr;
 };
 
 struct FaultKindInfo {
   Slice name;   // in scenario files
   Slice about;  // a few words for the reference page
-  FaultTargets hits = FaultTargets::kNodes;
-  bool instant = false;       // has no duration, so it takes no `for`
-  bool at_end = false;        // does its damage only when it ends
-  bool needs_guests = false;  // only for unmodified programs
-  FaultClass breaks;
+  FaultTargets targets = FaultTargets::kNodes;
+  bool is_instant = false;           // has no duration, so it takes no `for`
+  bool takes_effect_at_end = false;  // does its damage only when it ends
+  bool needs_guests = false;         // only for unmodified programs
+  FaultClass fault_class;
   // The state of the target nodes while the fault is active.
-  NodeState causes = NodeState::kRunning;
+  NodeState resulting_state = NodeState::kRunning;
   // The fault has no effect on nodes in a worse state than this one.
-  NodeState reaches = NodeState::kWiped;
+  NodeState worst_affected_state = NodeState::kWiped;
   // A milder kind that the shrinker tries instead. It must accept the same
   // target nodes.
-  std::optional<FaultKind> milder = {};
-  FaultPhrases words;
+  std::optional<FaultKind> milder_kind = {};
+  FaultPhrases phrases;
 };
 
 inline constexpr FaultKindInfo kFaultKinds[] = {
@@ -87,32 +88,32 @@ static_assert(kFaultKindCount == std::size_t(FaultKind::kHeal) + 1);
 static_assert(
     [] {
       for (const FaultKindInfo& kind : kFaultKinds) {
-        const bool heal = kind.hits == FaultTargets::kFaults;
+        const bool heal = kind.targets == FaultTargets::kFaults;
         if (kind.name.empty() || kind.about.empty() ||
-            kind.words.now == nullptr ||
-            (kind.breaks == FaultClass::kNone) != heal) {
+            kind.phrases.present == nullptr ||
+            (kind.fault_class == FaultClass::kNone) != heal) {
           return false;
         }
       }
       return true;
     }(),
-    "a row of fault_kinds.def has no name, about, breaks or words");
+    "a row of fault_kinds.def has no name, about, class or phrases");
 
 constexpr const FaultKindInfo& InfoOf(FaultKind kind) {
   return kFaultKinds[std::size_t(kind)];
 }
 
 constexpr bool IsShardFault(FaultKind kind) {
-  return InfoOf(kind).hits == FaultTargets::kShard;
+  return InfoOf(kind).targets == FaultTargets::kShard;
 }
 // True for a command of an operator, which the cluster may refuse.
-constexpr bool IsCommand(FaultKind kind) {
-  return InfoOf(kind).breaks == FaultClass::kConfig;
+constexpr bool IsOperatorCommand(FaultKind kind) {
+  return InfoOf(kind).fault_class == FaultClass::kConfig;
 }
 
 // True if the fault may destroy or change stored data.
 constexpr bool CorruptsDisk(FaultKind kind) {
-  return InfoOf(kind).breaks == FaultClass::kDamage &&
+  return InfoOf(kind).fault_class == FaultClass::kDiskDamage &&
          kind != FaultKind::kDiskFull;
 }
 constexpr bool DestroysData(FaultKind kind) {
@@ -120,7 +121,7 @@ constexpr bool DestroysData(FaultKind kind) {
 }
 // True if the target nodes do not run while the fault is active.
 constexpr bool StopsNodes(FaultKind kind) {
-  return InfoOf(kind).causes >= NodeState::kPaused;
+  return InfoOf(kind).resulting_state >= NodeState::kPaused;
 }
 
 }  // namespace wringer::sim

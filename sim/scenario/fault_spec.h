@@ -36,12 +36,12 @@ enum class FaultEvent : std::uint8_t {
 // The fault fires at the `count`-th matching occurrence, delayed by `after`.
 struct FaultTrigger {
   enum class Kind : std::uint8_t {
-    kAt,     // at simulated time `at`
-    kMark,   // `mark` reached on `node`
-    kEvent,  // `event` on `node`
-    kRole,   // `node` gets `role`
-    kFault,  // fault `fault` fired
-    kEnd,    // fault `fault` ended
+    kAt,        // at simulated time `at`
+    kMark,      // `mark` reached on `node`
+    kEvent,     // `event` on `node`
+    kRole,      // `node` gets `role`
+    kFault,     // fault `fault` fired
+    kFaultEnd,  // fault `fault` ended
     // The remaining kinds are for black boxes.
     kUserMark,  // a "sometimes" assertion with the name `text` holds on `node`
     kLog,       // `node` prints a line that contains `text`
@@ -80,7 +80,7 @@ inline bool IsSocket(Slice file) {
 
 inline bool WaitsForFault(const FaultTrigger& trigger) {
   return trigger.kind == FaultTrigger::Kind::kFault ||
-         trigger.kind == FaultTrigger::Kind::kEnd;
+         trigger.kind == FaultTrigger::Kind::kFaultEnd;
 }
 
 // True if only the nodes of a black box can activate the trigger.
@@ -212,9 +212,9 @@ struct FaultSpec {
   NodeId disk_of{1};          // foreign-disk
   std::uint32_t factor = 10;  // slow-disk, slow-cpu
   CountRange bits{1, 1};      // bit-rot
-  ConfigAction config = ConfigAction::kGrant;
+  ConfigAction config_action = ConfigAction::kGrant;
   std::vector<NodeId> in_sync;  // grant: empty = config service decides
-  MembershipAction membership = MembershipAction::kAdd;
+  MembershipAction membership_action = MembershipAction::kAdd;
   std::string key;  // split-shard, move-shard, merge-shard
   // move-shard: the destination group, 2 or higher. membership: 0 means all
   // groups of which the nodes have a replica.

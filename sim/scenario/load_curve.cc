@@ -13,10 +13,10 @@ constexpr std::uint64_t kNormalLoadPpm = 1'000'000;
 constexpr std::array<std::uint64_t, 24> kHourlyLoad = {
     0,    17,  67,  146, 250, 371, 500, 629, 750, 854, 933, 983,
     1000, 983, 933, 854, 750, 629, 500, 371, 250, 146, 67,  17};
-constexpr Nanos kHoursADay = 24;
+constexpr Nanos kHoursPerDay = 24;
 
 // When the change last began, or -1 if it has not yet.
-Nanos BeginOf(const LoadChange& change, Nanos elapsed) {
+Nanos LatestStartOf(const LoadChange& change, Nanos elapsed) {
   if (elapsed < change.at) return -1;
   if (!change.every) return change.at;
   const Nanos round = std::min(
@@ -27,7 +27,7 @@ Nanos BeginOf(const LoadChange& change, Nanos elapsed) {
 }
 
 bool IsActive(const LoadChange& change, Nanos elapsed) {
-  const Nanos begin = BeginOf(change, elapsed);
+  const Nanos begin = LatestStartOf(change, elapsed);
   return begin >= 0 && (!change.duration || elapsed < begin + *change.duration);
 }
 
@@ -41,7 +41,7 @@ Nanos EndOfBursts(const LoadChange& change) {
   if (!IsBurst(change) || (change.every && !change.times)) {
     return LoadCurve::kForever;
   }
-  return BeginOf(change, LoadCurve::kForever) + *change.duration;
+  return LatestStartOf(change, LoadCurve::kForever) + *change.duration;
 }
 
 bool LoadCurve::InBurst(Nanos elapsed) const {
@@ -50,11 +50,11 @@ bool LoadCurve::InBurst(Nanos elapsed) const {
   });
 }
 
-std::uint64_t LoadCurve::At(Nanos elapsed) const {
+std::uint64_t LoadCurve::FactorAt(Nanos elapsed) const {
   std::uint64_t factor = kNormalLoadPpm;
   if (const Nanos day = spec_.day.length; day > 0) {
     const auto hour =
-        static_cast<std::size_t>(elapsed % day * kHoursADay / day);
+        static_cast<std::size_t>(elapsed % day * kHoursPerDay / day);
     const std::uint64_t low = spec_.day.low;
     factor = low + (kNormalLoadPpm - low) * kHourlyLoad[hour] / 1000;
   }
@@ -77,26 +77,26 @@ Nanos LoadCurve::NextChange(Nanos elapsed) const {
     if (at > elapsed) next = std::min(next, at);
   };
   if (const Nanos day = spec_.day.length; day > 0) {
-    const Nanos hour = elapsed % day * kHoursADay / day + 1;
+    const Nanos hour = elapsed % day * kHoursPerDay / day + 1;
     // Rounded up, so that the next hour has begun.
     consider(elapsed - elapsed % day +
-             (hour * day + kHoursADay - 1) / kHoursADay);
+             (hour * day + kHoursPerDay - 1) / kHoursPerDay);
   }
   for (const LoadChange& change : spec_.changes) {
     consider(change.at);
-    const Nanos begin = BeginOf(change, elapsed);
+    const Nanos begin = LatestStartOf(change, elapsed);
     if (begin < 0) continue;
     if (change.duration) consider(begin + *change.duration);
-    if (change.every) consider(BeginOf(change, begin + *change.every));
+    if (change.every) consider(LatestStartOf(change, begin + *change.every));
   }
   return next;
 }
 
-Nanos LoadCurve::Stretch(Nanos from, Nanos pause) const {
+Nanos LoadCurve::ScalePause(Nanos from, Nanos pause) const {
   if (spec_.changes.empty() && spec_.day.length == 0) return pause;
   auto left = static_cast<unsigned __int128>(pause) * kNormalLoadPpm;
   for (Nanos at = from; at < horizon_;) {
-    const std::uint64_t factor = At(at);
+    const std::uint64_t factor = FactorAt(at);
     const Nanos next = NextChange(at);
     const auto until_next = static_cast<unsigned __int128>(next - at) * factor;
     if (factor > 0 && left <= until_next) {

@@ -28,14 +28,14 @@ class LoadCurve {
       : spec_(*spec), horizon_(horizon) {}
 
   // The factor at a time since the load began.
-  std::uint64_t At(Nanos elapsed) const;
+  std::uint64_t FactorAt(Nanos elapsed) const;
   // True if a change with a duration raises the load at that time.
   bool InBurst(Nanos elapsed) const;
   // The actual length of a pause that begins at `from` and would last `pause`
   // at the normal load. If the pause does not end before the horizon, the
   // result may be the horizon instead. Without that limit, repeating changes at
   // load 0 would make the search endless.
-  Nanos Stretch(Nanos from, Nanos pause) const;
+  Nanos ScalePause(Nanos from, Nanos pause) const;
   // The first moment after `elapsed` at which the factor may change.
   Nanos NextChange(Nanos elapsed) const;
 

@@ -13,7 +13,7 @@ namespace wringer::settings {
 
 using namespace sim;  // NOLINT(google-build-using-namespace)
 
-WR_ENUM_NAMES(CoreRule, kSmallest, "core", {"all", "every node"},
+WR_ENUM_NAMES(HealedCore, kSmallest, "core", {"all", "every node"},
               {"smallest",
                "as few nodes as the model needs, chosen at random; the others "
                "fail permanently"})
@@ -50,7 +50,7 @@ WR_ENUM_NAMES(AfterFsyncError, kReverts, "sync failure behavior",
               {"stays-dirty", "the next sync writes the pages again"},
               {"sticky", "every later sync fails as well"},
               {"reverts", "pages go back to their last durable bytes"})
-WR_ENUM_NAMES(Role, kSame, "role", {"leader", "leader or primary"},
+WR_ENUM_NAMES(Role, kTriggerNode, "role", {"leader", "leader or primary"},
               {"old-leader", "the previous leader"},
               {"followers", "every replica except the leader"},
               {"follower", "a random running replica that is not the leader"},

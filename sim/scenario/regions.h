@@ -19,13 +19,13 @@
 
 namespace wringer::sim {
 
-inline constexpr std::size_t kRegions = 3;
+inline constexpr std::size_t kRegionCount = 3;
 
 struct Topology {
   Slice name;
-  Slice places;  // where the three regions are
+  Slice locations;  // where the three regions are
   // Medians of the round trips between regions 1 and 2, 1 and 3, 2 and 3.
-  Nanos round_trip[kRegions];
+  Nanos round_trip[kRegionCount];
 };
 
 const std::vector<Topology>& Topologies();
@@ -41,14 +41,14 @@ const Topology* TopologyOf(const Scenario& scenario);
 // Returns the region of node or client `number` (1 for n1 and c1). Regions are
 // numbered from 0.
 inline std::size_t RegionOf(std::uint32_t number) {
-  return (number - 1) % kRegions;
+  return (number - 1) % kRegionCount;
 }
 
 // A node in the same region as `client`; kNoNode if that region has no nodes.
 inline NodeId NodeInClientRegion(std::uint32_t client, std::uint32_t nodes) {
   const auto region = static_cast<std::uint32_t>(RegionOf(client));
   if (region >= nodes) return kNoNode;
-  constexpr std::uint32_t kRound = kRegions;
+  constexpr std::uint32_t kRound = kRegionCount;
   const std::uint32_t there = (nodes - region + kRound - 1) / kRound;
   return NodeId(region + 1 + (client - 1) / kRound % there * kRound);
 }

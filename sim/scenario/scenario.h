@@ -3,8 +3,8 @@
 //
 // A default-constructed Scenario is a valid one: three nodes on a LAN, no
 // faults. A scenario from ParseScenario (file/scenario_file.h) has passed all
-// checks. If ParseOptions::across was false, each setting was checked only by
-// itself.
+// checks. If ParseOptions::run_cross_checks was false, each setting was checked
+// only by itself.
 #ifndef WR_SIM_SCENARIO_SCENARIO_H_
 #define WR_SIM_SCENARIO_SCENARIO_H_
 
@@ -36,7 +36,7 @@ struct RunLimits {
 };
 
 // Which nodes are healed when the load has ended.
-enum class CoreRule : std::uint8_t {
+enum class HealedCore : std::uint8_t {
   kAll,       // every node
   kSmallest,  // as few as the model needs; the others fail permanently
 };
@@ -52,7 +52,7 @@ struct RunSpec {
   // The run waits longer if the design needs that, or while the cluster makes
   // progress.
   Nanos settle = 5 * kSecond;
-  CoreRule core = CoreRule::kAll;
+  HealedCore core = HealedCore::kAll;
   Ending ending = Ending::kFull;
   bool park_go_monitor = false;  // see sim/linux/kernel/go_monitor.h
   RunLimits limits;
@@ -95,11 +95,11 @@ struct Scenario {
   ExpectSpec expect;
   std::optional<FuzzSpec> fuzz;
   std::optional<RegressionSpec> regression;
-  std::optional<KnownSpec> known;
+  std::optional<KnownFailuresSpec> known;
   std::optional<MatrixSpec> matrix;
   std::optional<CapsuleSpec> capsule;
   std::optional<HostSpec> host;
-  SystemData own;  // the tables that the system adds
+  SystemData system_data;  // the tables that the system adds
   ScenarioSource source;
 
   bool operator==(const Scenario&) const = default;

@@ -31,7 +31,7 @@ bool ScenarioSource::IsWritten(Slice path) const {
   return text_ && settings::IsWritten(text_->document, path);
 }
 
-bool ScenarioSource::IsSetting(Slice path) const {
+bool ScenarioSource::IsSetOnCommandLine(Slice path) const {
   return IsWritten(path) && Locate(text_->document, path).span.source != 0;
 }
 
@@ -54,7 +54,7 @@ settings::Diagnostic ScenarioSource::ErrorAt(Slice path, std::string message,
             std::move(help));
   settings::Diagnostic error =
       DiagnosticsOf(log, text.text, text.name, text.settings)[0];
-  if (!text.is_file && !IsSetting(path)) error.line = 0;
+  if (!text.is_file && !IsSetOnCommandLine(path)) error.line = 0;
   return error;
 }
 

@@ -32,7 +32,7 @@ class ScenarioSource {
   // True if the file or a --set contains the path.
   bool IsWritten(Slice path) const;
   // True if a --set has written the path.
-  bool IsSetting(Slice path) const;
+  bool IsSetOnCommandLine(Slice path) const;
   // The value as the file or --set spells it; empty if it is not written.
   std::string TextOf(Slice path) const;
   // An error that points at the path, or else at the nearest table around it.

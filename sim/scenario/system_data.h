@@ -86,7 +86,8 @@ class SystemData {
 // A step in the path of a Field (engine/settings/codecs.h), after the
 // SystemData:
 //
-//   SubTable<&Scenario::own, kAs<MySpec>, &MySpec::cache>("cache", CacheTable)
+//   SubTable<&Scenario::system_data, kAs<MySpec>, &MySpec::cache>("cache",
+//   CacheTable)
 template <typename T>
 struct SystemDataAs {
   auto& operator()(auto& part) const { return part.template As<T>(); }

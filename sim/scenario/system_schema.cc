@@ -13,8 +13,8 @@ std::vector<const SystemRegistration*>& Registrations() {
 
 }  // namespace
 
-SystemRegistration::SystemRegistration(const SystemSchema* known, Use how)
-    : system(known), use(how) {
+SystemRegistration::SystemRegistration(const SystemSchema* known, Selection how)
+    : system(known), selection(how) {
   Registrations().insert(Registrations().begin(), this);
 }
 
@@ -38,7 +38,7 @@ std::vector<Slice> SystemNames() {
 const SystemSchema& DefaultSchema() {
   const SystemSchema* found = nullptr;
   for (const SystemRegistration* one : Registrations()) {
-    if (found == nullptr && one->use == SystemRegistration::kDefault) {
+    if (found == nullptr && one->selection == SystemRegistration::kDefault) {
       found = one->system;
     }
   }

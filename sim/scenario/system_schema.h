@@ -18,10 +18,10 @@ struct SystemTraits {
   // The simulator sees inside the nodes: their logs, their stores, and which of
   // them the system needs. Otherwise it sees only what they report.
   bool white_box = false;
-  bool has_log = false;     // writes have positions in a replicated log
-  bool has_leader = false;  // without a leader, nothing is served
-  bool sharded = false;     // several groups divide the keys
-  bool one_copy = false;    // no key has replicas that could differ
+  bool has_log = false;          // writes have positions in a replicated log
+  bool has_leader = false;       // without a leader, nothing is served
+  bool sharded = false;          // several groups divide the keys
+  bool has_single_copy = false;  // no key has replicas that could differ
   bool uses_config_service = false;
   bool sheds_load = false;  // it refuses the requests that it has no time for
   bool syncs_before_ack = true;
@@ -42,10 +42,10 @@ struct SystemDescription {
 };
 
 // A check of a scenario across tables. It is skipped if one of the tables in
-// `reads` has an error.
+// `tables_read` has an error.
 struct CrossCheck {
   void (*check)(const Scenario&, settings::DiagnosticsByPath*);
-  std::vector<Slice> reads;
+  std::vector<Slice> tables_read;
   // It also reads the faults. What it says about invalid ones is dropped.
   bool reads_valid_faults = false;
 };
@@ -65,14 +65,14 @@ class SystemSchema {
   virtual void SetDefaults(const settings::DocValue& document,
                            Scenario* scenario) const = 0;
   // Checks in addition to those of the world and the faults.
-  virtual std::vector<CrossCheck> Checks() const = 0;
+  virtual std::vector<CrossCheck> SystemChecks() const = 0;
   // The tables in which fuzzing may change settings; fuzz.vary names them.
   virtual std::vector<Slice> FuzzableKeys() const {
     return {"network", "disk", "clocks", "workload"};
   }
 
   virtual SystemTraits TraitsOf(const Scenario& scenario) const = 0;
-  virtual SystemDescription WordsFor(const Scenario& scenario) const = 0;
+  virtual SystemDescription DescriptionOf(const Scenario& scenario) const = 0;
 
   // True if its scenarios may have this key, such as "workload.script".
   bool HasKey(Slice path) const {
@@ -84,15 +84,15 @@ class SystemSchema {
 // without the key `system` belongs to the newest default. Not thread-safe.
 class SystemRegistration {
  public:
-  enum Use : std::uint8_t { kByName, kDefault };
+  enum Selection : std::uint8_t { kByName, kDefault };
   // `system` must outlive this object.
-  SystemRegistration(const SystemSchema* system, Use use);
+  SystemRegistration(const SystemSchema* system, Selection use);
   ~SystemRegistration();
   SystemRegistration(const SystemRegistration&) = delete;
   SystemRegistration& operator=(const SystemRegistration&) = delete;
 
   const SystemSchema* const system;
-  const Use use;
+  const Selection selection;
 };
 
 // Null if there is no such system.

@@ -25,7 +25,7 @@ enum class Role : std::uint8_t {
   kConfig,        // every member of the config service
   kConfigLeader,  // the member that leads a raft config service
   kLeaders,       // every node that leads a group
-  kSame,          // the node on which the fault's trigger occurred
+  kTriggerNode,   // the node on which the fault's trigger occurred
 };
 
 struct Target {

@@ -16,16 +16,16 @@ namespace wringer::sim {
 // How keys are picked. "uniform": at random. "ascending": each operation uses
 // the next key. "zipf 0.9": the probability of the i-th most popular key is
 // proportional to i^-theta, here with theta = 0.9.
-struct KeyPick {
+struct KeyDistribution {
   enum class Kind : std::uint8_t { kUniform, kAscending, kZipf };
   Kind kind = Kind::kUniform;
   std::uint32_t theta_millionths = 0;  // kZipf; below 10,000,000
-  bool operator==(const KeyPick&) const = default;
+  bool operator==(const KeyDistribution&) const = default;
 };
 
 struct KeysSpec {
   std::uint64_t count = 64;
-  KeyPick pick;
+  KeyDistribution pick;
   bool operator==(const KeysSpec&) const = default;
 };
 
@@ -68,8 +68,8 @@ struct MixSpec {
 struct PaceSpec {
   enum class Kind : std::uint8_t { kClosed, kOpen };
   Kind kind = Kind::kClosed;
-  NanosRange think{5 * kMillisecond, 5 * kMillisecond};  // kClosed
-  std::uint64_t per_second = 0;                          // kOpen; > 0
+  NanosRange think_time{5 * kMillisecond, 5 * kMillisecond};  // kClosed
+  std::uint64_t per_second = 0;                               // kOpen; > 0
   bool operator==(const PaceSpec&) const = default;
 };
 
@@ -84,10 +84,10 @@ struct LoadChange {
 };
 
 // A daily curve: the full load at noon, less at night.
-struct DaySpec {
+struct DailyLoadSpec {
   Nanos length = 0;   // length of a simulated day; 0: no daily curve
   Ppm low = 200'000;  // load at midnight, when the run begins
-  bool operator==(const DaySpec&) const = default;
+  bool operator==(const DailyLoadSpec&) const = default;
 };
 
 // How durable a write must be before it is acknowledged. kDefault: as the model
@@ -220,7 +220,7 @@ struct WorkloadSpec {
   MixSpec mix;
   PaceSpec pace;
   std::vector<LoadChange> changes;  // changes of the pace
-  DaySpec day;
+  DailyLoadSpec day;
   LevelsSpec levels;
   ClientRoute route = ClientRoute::kLeader;
   ClientPath through = ClientPath::kLibrary;

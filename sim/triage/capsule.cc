@@ -21,7 +21,8 @@ bool ParseHex(const std::string& text, std::uint64_t* digest) {
   return text.size() == 16 && absl::SimpleHexAtoi(text, digest);
 }
 
-std::vector<std::string> Checkpoints(const std::vector<DigestMark>& marks) {
+std::vector<std::string> EncodeCheckpoints(
+    const std::vector<DigestCheckpoint>& marks) {
   const std::size_t every =
       (marks.size() + kMaxCheckpoints - 1) / kMaxCheckpoints;
   std::vector<std::string> out;
@@ -53,8 +54,8 @@ Scenario MakeCapsule(const JudgedRun& run, CapsuleSpec about) {
   const RunResult& result = run.result;
   about.digest = Hex(result.digest);
   about.events = result.events;
-  about.checkpoints = Checkpoints(result.digest_marks);
-  const Violation* const principal = run.verdict.principal();
+  about.checkpoints = EncodeCheckpoints(result.digest_marks);
+  const Violation* const principal = run.verdict.principal_violation();
   about.at =
       principal == nullptr ? 0 : std::max<Nanos>(0, principal->time.to_ns);
   const Signature signature = about.signature.value_or(SignatureToSave(run));
@@ -67,7 +68,7 @@ Scenario MakeCapsule(const JudgedRun& run, CapsuleSpec about) {
 
 Signature SignatureToSave(const JudgedRun& run) {
   const std::optional<CapsuleSpec>& saved = run.scenario.capsule;
-  const Violation* const principal = run.verdict.principal();
+  const Violation* const principal = run.verdict.principal_violation();
   const bool stays = saved && saved->signature && principal != nullptr &&
                      Matches(*saved->signature, *principal);
   return stays ? *saved->signature : *SignatureOf(run.verdict);
@@ -89,7 +90,7 @@ absl::Status CheckCapsuleIsComplete(const Scenario& scenario) {
                      : faults;
 }
 
-absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule) {
+absl::StatusOr<DigestTrail> DigestTrailOf(const CapsuleSpec& capsule) {
   DigestTrail trail;
   trail.events_run = capsule.events;
   if (!ParseHex(capsule.digest, &trail.digest)) {
@@ -97,7 +98,7 @@ absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule) {
   }
   for (const std::string& text : capsule.checkpoints) {
     const std::vector<std::string> fields = absl::StrSplit(text, '.');
-    DigestMark mark;
+    DigestCheckpoint mark;
     if (fields.size() != 3 ||
         !absl::SimpleAtoi(fields[0], &mark.event_number) ||
         !absl::SimpleAtoi(fields[1], &mark.at) ||
@@ -105,7 +106,7 @@ absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule) {
       return absl::InvalidArgumentError(absl::StrCat(
           "invalid checkpoint \"", text, "\" in capsule.checkpoints"));
     }
-    trail.marks.push_back(mark);
+    trail.checkpoints.push_back(mark);
   }
   return trail;
 }
@@ -114,13 +115,13 @@ std::optional<EventWindow> FirstDifference(const DigestTrail& capsule,
                                            const RunResult& run, bool partial) {
   std::uint64_t agreed = 0;
   std::size_t i = 0;
-  for (const DigestMark& mark : capsule.marks) {
+  for (const DigestCheckpoint& mark : capsule.checkpoints) {
     while (i < run.digest_marks.size() &&
            run.digest_marks[i].event_number < mark.event_number) {
       ++i;
     }
     if (i == run.digest_marks.size()) break;
-    const DigestMark& own = run.digest_marks[i];
+    const DigestCheckpoint& own = run.digest_marks[i];
     if (own.event_number != mark.event_number || own.digest != mark.digest) {
       return EventWindow{agreed, mark.event_number};
     }

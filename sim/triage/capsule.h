@@ -44,7 +44,7 @@ absl::Status CheckCapsuleIsComplete(const Scenario& scenario);
 
 // Returns the checkpoints of the original run, or kInvalidArgument if they
 // cannot be parsed.
-absl::StatusOr<DigestTrail> TrailOf(const CapsuleSpec& capsule);
+absl::StatusOr<DigestTrail> DigestTrailOf(const CapsuleSpec& capsule);
 
 // Finds where a run begins to differ from its capsule: they are equal up to
 // event `after` and differ at event `last`. Returns nullopt if they are equal.

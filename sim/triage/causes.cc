@@ -28,10 +28,10 @@ Scenario AsVariant(Scenario scenario) {
 }
 
 // Runs the variant with this one needed crash a little earlier and later.
-Timing ShiftCrash(const Scenario& needed, const LedgerEntry& crash,
-                  VariantRunner* runner) {
-  if (InfoOf(crash.fault.kind).causes < NodeState::kCrashed)
-    return Timing::kNotTested;
+TimingSensitivity ShiftCrash(const Scenario& needed, const LedgerEntry& crash,
+                             VariantRunner* runner) {
+  if (InfoOf(crash.fault.kind).resulting_state < NodeState::kCrashed)
+    return TimingSensitivity::kNotTested;
   for (const Nanos shift : {-kCrashShift, kCrashShift}) {
     Scenario variant = needed;
     for (FaultSpec& fault : variant.faults.timeline) {
@@ -40,10 +40,10 @@ Timing ShiftCrash(const Scenario& needed, const LedgerEntry& crash,
       fault.trigger.at = std::max<Nanos>(0, crash.fired_at + shift);
     }
     const std::optional<Trial> trial = runner->RunVariant(variant);
-    if (trial && trial->passes) return Timing::kMatters;
-    if (!trial || !trial->shows) return Timing::kNotTested;
+    if (trial && trial->passes) return TimingSensitivity::kMatters;
+    if (!trial || !trial->shows_failure) return TimingSensitivity::kNotTested;
   }
-  return Timing::kDoesNotMatter;
+  return TimingSensitivity::kDoesNotMatter;
 }
 
 // The rerun differs only after the faults, so it cannot miss them by chance.
@@ -67,7 +67,7 @@ void MarkNeededFaults(const JudgedRun& run, TrialRunner* reruns,
   const Scenario whole = AsVariant(WithActualFaults(run.scenario, run.result));
   const Trial trial = TrialOf(run, reruns->target());
   const auto shows = [least = MinOutageToReproduce(run)](const Trial& one) {
-    return one.shows && one.write_cost.outage >= least;
+    return one.shows_failure && one.write_cost.longest_outage >= least;
   };
   const std::set<std::string> needed =
       NeededFaults(whole, trial, reruns, shows);
@@ -109,7 +109,7 @@ class SettingSearch {
  public:
   SettingSearch(const JudgedRun& run, VariantRunner* runner, Causes* causes)
       : whole_(AsVariant(WithPlannedFaults(run.scenario, run.result.seed))),
-        violation_(run.verdict.principal()->id),
+        violation_(run.verdict.principal_violation()->id),
         writes_(WriteCostOf(run.result).writes),
         operations_(run.result.metrics.operations.ok),
         ledger_(run.result.ledger),
@@ -127,20 +127,21 @@ class SettingSearch {
     std::vector<ChangedSetting> suspects = ChangedSettings(whole_);
     // With less work, any system would pass.
     std::erase_if(suspects, [&](const ChangedSetting& setting) {
-      return system.IsUnused(whole_, setting.path) ||
+      return system.IsUnusedSetting(whole_, setting.path) ||
              (setting.path.starts_with("workload.") &&
               !setting.path.starts_with("workload.levels."));
     });
     // Another design would only hide a bug.
     std::vector<SettingsChange> remedies;
-    if (!causes_->bug) remedies = system.SuggestedFixes(whole_, violation_);
+    if (!causes_->is_bug) remedies = system.SuggestedFixes(whole_, violation_);
     const std::vector<SettingsChange> options =
         system.OtherOptionValues(whole_);
     if (suspects.empty() && remedies.empty() && options.empty()) return;
-    while (causes_->seeds <= other_seeds && !causes_->depends_on_seed) {
-      const bool shows = Try(WithSeed(causes_->seeds), {}).shows;
+    while (causes_->failing_seeds <= other_seeds && !causes_->depends_on_seed) {
+      const bool shows =
+          Try(WithSeed(causes_->failing_seeds), {}).shows_failure;
       if (causes_->budget_ended) return;
-      causes_->seeds += shows;
+      causes_->failing_seeds += shows;
       causes_->depends_on_seed = !shows;
     }
     if (other_seeds > 0 && !causes_->depends_on_seed) {
@@ -188,8 +189,8 @@ class SettingSearch {
     Trial trial = Try(whole_, settings);
     // A change that keeps a needed fault from having its effect has not met it.
     const auto fired = [&](const CausingFault& fault) {
-      const auto again = trial.fired.find(fault.id);
-      return again != trial.fired.end() &&
+      const auto again = trial.fired_faults.find(fault.id);
+      return again != trial.fired_faults.end() &&
              (again->second.effective ||
               ledger_.Find(fault.id)->verdict() != FaultVerdict::kEffective);
     };
@@ -221,7 +222,7 @@ class SettingSearch {
           absl::StrCat(one.path, "=", Unquoted(one.default_value)));
     }
     if (group.size() > 1) {
-      if (group.size() > 2 && Try(whole_, settings).shows) return;
+      if (group.size() > 2 && Try(whole_, settings).shows_failure) return;
       Reset(group.first(group.size() / 2));
       Reset(group.subspan(group.size() / 2));
     } else if (auto found = Prevents(settings, /*all_checks=*/false)) {
@@ -268,7 +269,7 @@ bool IsBug(const JudgedRun& run) {
   if (!run.scenario.mutants.empty()) return true;
   Scenario plain = run.scenario;
   plain.expect = {};
-  return Judge(plain, run.result).failing() != nullptr;
+  return Judge(plain, run.result).failing_violation() != nullptr;
 }
 
 }  // namespace
@@ -286,10 +287,10 @@ const CausingFault* Causes::Find(Slice id) const {
 
 Nanos MinOutageToReproduce(const JudgedRun& run) {
   constexpr Nanos kLongOutage = kSecond;
-  const Violation& violation = *run.verdict.principal();
+  const Violation& violation = *run.verdict.principal_violation();
   if (violation.time.length() == 0 || violation.rule == Rule::kExpectLag)
     return 0;
-  const Nanos outage = WriteCostOf(run.result).outage;
+  const Nanos outage = WriteCostOf(run.result).longest_outage;
   return outage >= kLongOutage ? outage / 2 : 0;
 }
 
@@ -298,7 +299,7 @@ Causes FindCauses(const JudgedRun& run, SettingTrials settings,
   constexpr std::uint64_t kOtherSeeds = 2;
   Causes causes;
   MarkNeededFaults(run, reruns, &causes);
-  causes.bug = IsBug(run);
+  causes.is_bug = IsBug(run);
   if (!causes.budget_ended) {
     SettingSearch(run, reruns, &causes)
         .Search(settings == SettingTrials::kAll ? kOtherSeeds : 0);

@@ -41,7 +41,11 @@ struct Prevention {
 };
 
 // What happens if the last needed crash comes a little earlier or later.
-enum class Timing : std::uint8_t { kNotTested, kMatters, kDoesNotMatter };
+enum class TimingSensitivity : std::uint8_t {
+  kNotTested,
+  kMatters,
+  kDoesNotMatter
+};
 inline constexpr Nanos kCrashShift = 30 * kMillisecond;
 
 struct Causes {
@@ -50,14 +54,14 @@ struct Causes {
   std::size_t faults_fired = 0;
   // The run breaks a guarantee of the design, or has a planted bug. Other
   // settings then only avoid the bug.
-  bool bug = false;
+  bool is_bug = false;
   bool needs_planted_bug = false;  // the run passes without `mutants`
   bool recovers_late = false;      // it passes with a longer run.settle
   std::vector<Prevention> preventions;
   // The seeds with which the scenario showed the failure, the original one
   // included. Each prevention passed with all of them.
-  std::uint64_t seeds = 1;
-  Timing timing = Timing::kNotTested;
+  std::uint64_t failing_seeds = 1;
+  TimingSensitivity timing = TimingSensitivity::kNotTested;
   bool depends_on_seed = false;  // another seed did not show it
   bool budget_ended = false;     // before all experiments were made
 

@@ -29,8 +29,8 @@ ParseResult WithoutPasswords(ParseResult result) {
   return result;
 }
 
-ParseResult Load(const std::string& path,
-                 const std::vector<std::string>& settings) {
+ParseResult LoadScenarioFile(const std::string& path,
+                             const std::vector<std::string>& settings) {
   return WithoutPasswords(LoadScenario(path, {.settings = settings}));
 }
 

@@ -15,8 +15,8 @@ namespace wringer::sim {
 ParseResult WithoutPasswords(ParseResult result);
 
 // Reads a scenario and applies WithoutPasswords.
-ParseResult Load(const std::string& path,
-                 const std::vector<std::string>& settings);
+ParseResult LoadScenarioFile(const std::string& path,
+                             const std::vector<std::string>& settings);
 
 // The executable of this process; empty if it is not known.
 std::filesystem::path ExecutablePath();

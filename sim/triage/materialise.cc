@@ -21,7 +21,7 @@ bool HasRole(FaultSpec fault, const Matches& matches) {
   return found;
 }
 
-bool IsDrawn(Role role) {
+bool IsRandomRole(Role role) {
   return role == Role::kAny || role == Role::kFollower ||
          role == Role::kMinority;
 }
@@ -53,7 +53,7 @@ bool CanBePinned(const Scenario& scenario, const FaultSpec& planned,
       TraitsOf(scenario).sharded && WaitsForAnyElection(planned.trigger) &&
       HasRole(planned, [](Role role) { return role == Role::kLeader; });
   return entry.verdict() == FaultVerdict::kEffective && !after_election &&
-         !HasRole(entry.fault, IsDrawn) &&
+         !HasRole(entry.fault, IsRandomRole) &&
          (scenario.cluster.config_service == ConfigServiceKind::kRaft ||
           !HasRole(planned, is_config));
 }
@@ -106,7 +106,7 @@ Scenario WithPlannedFaults(const Scenario& scenario, std::uint64_t seed) {
     const auto is_it = [&](const FaultSpec& step) {
       return step.id == fault.id;
     };
-    fault.optional |= !IsCommand(fault.kind) &&
+    fault.optional |= !IsOperatorCommand(fault.kind) &&
                       absl::c_none_of(scenario.faults.timeline, is_it);
   }
   return listed;

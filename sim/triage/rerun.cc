@@ -31,7 +31,7 @@ absl::StatusOr<FinishedRun> RunOnce(Scenario scenario, std::uint64_t seed) {
   return RunOnce(std::move(scenario), std::move(options));
 }
 
-absl::StatusOr<bool> Repeat(const JudgedRun& run, RunOptions options) {
+absl::StatusOr<bool> RepeatRun(const JudgedRun& run, RunOptions options) {
   options.seed = run.result.seed;
   WR_ASSIGN_OR_RETURN(const RunResult again, Run(run.scenario, options));
   return again.digest == run.result.digest;

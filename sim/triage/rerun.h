@@ -21,8 +21,9 @@ struct FinishedRun {
 
   JudgedRun judged() const { return {scenario, result, verdict}; }
   // False if an option or the time limit has stopped it.
-  bool whole() const {
-    return result.end != RunEnd::kStopped && result.end != RunEnd::kWallLimit;
+  bool ran_to_end() const {
+    return result.end_reason != RunEnd::kStopped &&
+           result.end_reason != RunEnd::kWallLimit;
   }
 };
 
@@ -38,7 +39,7 @@ absl::StatusOr<FinishedRun> RunOnce(Scenario scenario, std::uint64_t seed);
 
 // Repeats the run for the observers in `options`, whose seed is ignored.
 // Returns whether the digest is the same.
-absl::StatusOr<bool> Repeat(const JudgedRun& run, RunOptions options);
+absl::StatusOr<bool> RepeatRun(const JudgedRun& run, RunOptions options);
 
 }  // namespace wringer::sim
 

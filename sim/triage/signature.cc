@@ -100,7 +100,7 @@ void AddHaltFields(const Halt& halt, Signature* signature) {
   // The last line before a signal may be about anything. It counts only for an
   // abort, which is deliberate, and only if there is no stack.
   if (signature->signal && halt.message_is_last_output &&
-      (halt.faulted || signature->stack))
+      (halt.crashed || signature->stack))
     return;
   signature->log = UnlessEmpty(CrashTemplate(halt.message));
 }
@@ -111,7 +111,7 @@ void AddCheckFields(const CheckEvidence& evidence, Signature* signature) {
     signature->fate = std::string(FateName(evidence.lost_value->fate));
   if (evidence.origin)
     signature->fate = kOrigins[std::size_t(*evidence.origin)];
-  signature->name = UnlessEmpty(evidence.workload);
+  signature->name = UnlessEmpty(evidence.workload_check);
 }
 
 bool HasText(Slice line_template, Slice text) {
@@ -122,7 +122,7 @@ bool HasText(Slice line_template, Slice text) {
 
 bool WasPrinted(Slice text, const Violation& violation) {
   if (const Halt* const halt = violation.Get<Halt>()) {
-    return absl::c_any_of(halt->output,
+    return absl::c_any_of(halt->log_templates,
                           [text](Slice line) { return HasText(line, text); });
   }
   return absl::c_any_of(violation.output, [text](const PrintedLine& line) {
@@ -146,7 +146,7 @@ Slice WorkerCrashMessage(const JobResult& result) {
 // a failed check its file and condition.
 //   "engine/wal/writer.cc:88: check failed: a <= b: 7 > 5 at n2"
 //   -> "engine/wal/writer.cc a <= b"
-std::string CrashRule(Slice last_words) {
+std::string CrashSignatureText(Slice last_words) {
   constexpr Slice kFailed = ": check failed: ";
   const std::size_t at = last_words.find(kFailed);
   if (at == Slice::npos) {
@@ -187,20 +187,21 @@ Signature SignatureOf(const Violation& violation) {
 }
 
 std::optional<Signature> SignatureOf(const Verdict& verdict) {
-  if (verdict.failed() && verdict.failing() == nullptr)
-    return Signature{.rule = std::string(kNotSeen), .name = verdict.expected};
-  const Violation* const principal = verdict.principal();
+  if (verdict.failed() && verdict.failing_violation() == nullptr)
+    return Signature{.rule = std::string(kViolationNotSeen),
+                     .name = verdict.expected};
+  const Violation* const principal = verdict.principal_violation();
   if (principal == nullptr) return std::nullopt;
   return SignatureOf(*principal);
 }
 
 Signature SignatureOf(const JobResult& death) {
-  if (death.fate == JobOutcome::kHung) return {std::string(kEngineHang)};
-  if (death.fate == JobOutcome::kOutOfMemory)
+  if (death.outcome == JobOutcome::kHung) return {std::string(kEngineHang)};
+  if (death.outcome == JobOutcome::kOutOfMemory)
     return {std::string(kEngineMemory)};
   Signature signature{std::string(kEngineCrash)};
   if (const Slice cause = WorkerCrashMessage(death); !cause.empty()) {
-    signature.log = reports::PrintableText(CrashRule(cause));
+    signature.log = reports::PrintableText(CrashSignatureText(cause));
   } else if (death.signal != 0) {
     signature.signal = absl::StrCat(death.signal);
   } else {
@@ -334,8 +335,8 @@ Signature ReadSignature(const reports::Json& object) {
 }
 
 std::string WorkerFailureText(const JobResult& death) {
-  if (death.fate == JobOutcome::kOutOfMemory) return "used too much memory";
-  if (death.fate != JobOutcome::kHung) {
+  if (death.outcome == JobOutcome::kOutOfMemory) return "used too much memory";
+  if (death.outcome != JobOutcome::kHung) {
     const Slice cause = WorkerCrashMessage(death);
     if (!cause.empty()) return std::string(cause);
     return death.signal != 0

@@ -28,13 +28,14 @@ namespace wringer::sim {
 
 // The rules of failures that are no Violation: the expected violation did not
 // appear, or the run crashed its worker, hung, or used too much memory.
-inline constexpr Slice kNotSeen = "expectation/not-seen";
+inline constexpr Slice kViolationNotSeen = "expectation/not-seen";
 inline constexpr Slice kEngineCrash = "engine/crash";
 inline constexpr Slice kEngineHang = "engine/hang";
 inline constexpr Slice kEngineMemory = "engine/memory";
 
 Signature SignatureOf(const Violation& violation);
-// That of Verdict::principal, or kNotSeen. Nullopt if the run has neither.
+// That of Verdict::principal_violation, or kViolationNotSeen. Nullopt if the
+// run has neither.
 std::optional<Signature> SignatureOf(const Verdict& verdict);
 // REQUIRES: the job did not complete.
 Signature SignatureOf(const JobResult& death);

@@ -20,7 +20,7 @@ namespace {
 static_assert(std::is_trivially_copyable_v<TrialMetrics>);
 
 bool HasDataToCheck(const Verdict& verdict) {
-  return verdict.without_data.empty() &&
+  return verdict.rules_without_data.empty() &&
          absl::c_any_of(verdict.checks, [](const reports::CheckResult& check) {
            return check.holds() ||
                   check.status == reports::CheckStatus::kViolated;
@@ -33,9 +33,9 @@ std::int64_t LimitMissSeverity(const JudgedRun& run,
   const ServiceLevel& level = run.verdict.service_level;
   switch (violation.rule) {
     case Rule::kExpectAvailability:
-      return 1'000'000 - std::int64_t{level.window.available};
+      return 1'000'000 - std::int64_t{level.worst_window.availability_ppm};
     case Rule::kExpectLatency:
-      return level.missed.value_or(0);
+      return level.latency_above_limit.value_or(0);
     case Rule::kExpectThroughput:
       return std::int64_t(*run.scenario.expect.throughput.min -
                           level.throughput.per_second);
@@ -50,32 +50,34 @@ std::int64_t LimitMissSeverity(const JudgedRun& run,
 
 // Without load and data, the run would be inconclusive once the bug is fixed. A
 // stuck cluster shows violations that do not come from the bug.
-bool CanReplace(const JudgedRun& run, const Violation& found,
-                const TargetFailure& target) {
+bool CanReplaceOriginal(const JudgedRun& run, const Violation& found,
+                        const TargetFailure& target) {
   const Verdict& verdict = run.verdict;
   return found.waived == target.waived &&
          Matches(ExactPattern(target.signature), found) &&
          (!target.has_data || HasDataToCheck(verdict)) &&
-         (!target.is_first || &found == verdict.principal()) &&
-         (target.stuck || !verdict.Shows(Info(Rule::kSettles).id)) &&
-         (!target.has_load || CountLoad(run.result).asked() > 0);
+         (!target.is_root_violation ||
+          &found == verdict.principal_violation()) &&
+         (target.stuck || !verdict.HasViolation(Info(Rule::kSettles).id)) &&
+         (!target.has_load || CountLoad(run.result).called() > 0);
 }
 
 void AddWitnessOperations(const RunResult& result, const Violation& found,
                           Trial* trial) {
   const Nanos at = found.time.to_ns;
-  if (at < result.load_ended) trial->seen_at = std::max<Nanos>(0, at);
+  if (at < result.load_ended)
+    trial->detected_in_load_at = std::max<Nanos>(0, at);
   trial->detected_at = at;
   if (const LostValue* const lost = found.lost_value())
-    trial->lost_at = lost->at;
+    trial->lost_at = lost->node_stopped_at;
   const reports::Finding* const anomaly = found.anomaly();
   if (anomaly == nullptr) return;
   std::uint64_t key = 0;
   if (!anomaly->key_text.empty() &&
       absl::SimpleAtoi(anomaly->key_text.substr(1), &key))
-    trial->story_key = key;
+    trial->witness_key = key;
   for (const reports::OpIndex op : anomaly->ops)
-    trial->story.push_back(result.history.op(op).op_id);
+    trial->witness_ops.push_back(result.history.op(op).op_id);
 }
 
 }  // namespace
@@ -95,11 +97,11 @@ WriteCost WriteCostOf(const RunResult& result) {
     const auto middle =
         writes.begin() + static_cast<std::ptrdiff_t>(writes.size() / 2);
     std::nth_element(writes.begin(), middle, writes.end());
-    write_cost.write = *middle;
+    write_cost.median_latency = *middle;
   }
   if (const auto longest =
           LongestOutageOf(result, Streams(result), /*reads=*/false))
-    write_cost.outage = longest->time.length();
+    write_cost.longest_outage = longest->time.length();
   const Nanos end = result.load_ended;
   for (const auto& leader : reports::LeadersOf(result.history, end)) {
     write_cost.has_leader = true;
@@ -109,29 +111,30 @@ WriteCost WriteCostOf(const RunResult& result) {
 }
 
 bool HasTargetFailure(const Verdict& verdict) {
-  const Violation* const principal = verdict.principal();
+  const Violation* const principal = verdict.principal_violation();
   return principal != nullptr && principal->rule != Rule::kExpectMarks &&
          principal->rule != Rule::kSometimes;
 }
 
 TargetFailure TargetFailureOf(const JudgedRun& run) {
-  const Violation& principal = *run.verdict.principal();
+  const Violation& principal = *run.verdict.principal_violation();
   const Signature signature = SignatureOf(principal);
   // MakePrincipal may have changed the order of run.verdict.
   const bool may_be_reordered = FailingSignatures(run.verdict).size() > 1;
   return {.signature = signature,
           .waived = principal.waived,
-          .is_first = !may_be_reordered ||
-                      SignatureOf(Judge(run.scenario, run.result)) == signature,
-          .stuck = run.verdict.Shows(Info(Rule::kSettles).id),
-          .has_load = CountLoad(run.result).asked() > 0,
+          .is_root_violation =
+              !may_be_reordered ||
+              SignatureOf(Judge(run.scenario, run.result)) == signature,
+          .stuck = run.verdict.HasViolation(Info(Rule::kSettles).id),
+          .has_load = CountLoad(run.result).called() > 0,
           .has_data = HasDataToCheck(run.verdict),
           .severity = LimitMissSeverity(run, principal),
           .may_be_premature =
               principal.Get<Invariant>() != nullptr &&
               run.scenario.workload.clients == 0 &&
               principal.time.from_ns >=
-                  run.result.liveness.healed + run.scenario.run.settle};
+                  run.result.liveness.healed_at + run.scenario.run.settle};
 }
 
 Trial TrialOf(const JudgedRun& run, const TargetFailure& target) {
@@ -148,8 +151,9 @@ Trial TrialOf(const JudgedRun& run, const TargetFailure& target) {
     return check.status == reports::CheckStatus::kViolated;
   };
   Trial trial{TrialMetrics{
-      .shows = found != nullptr,
-      .same = found != nullptr && CanReplace(run, *found, target),
+      .shows_failure = found != nullptr,
+      .can_replace_original =
+          found != nullptr && CanReplaceOriginal(run, *found, target),
       .passes = FindMatch({target.signature.rule}, verdict) == nullptr &&
                 !verdict.inconclusive &&
                 absl::c_none_of(verdict.violations, fails),
@@ -160,8 +164,8 @@ Trial TrialOf(const JudgedRun& run, const TargetFailure& target) {
   if (found != nullptr) AddWitnessOperations(run.result, *found, &trial);
   for (const LedgerEntry& entry : run.result.ledger.entries()) {
     if (!entry.fired) continue;
-    trial.fired[entry.fault.id] = {entry.fired_at,
-                                   entry.verdict() == FaultVerdict::kEffective};
+    trial.fired_faults[entry.fault.id] = {
+        entry.fired_at, entry.verdict() == FaultVerdict::kEffective};
   }
   return trial;
 }
@@ -171,8 +175,9 @@ Trial TrialOf(const JudgedRun& run, const TargetFailure& target) {
 std::string EncodeTrial(const Trial& trial) {
   const TrialMetrics& figures = trial;
   std::string bytes(reinterpret_cast<const char*>(&figures), sizeof(figures));
-  for (const std::uint64_t id : trial.story) absl::StrAppend(&bytes, id, "\n");
-  for (const auto& [id, fault] : trial.fired)
+  for (const std::uint64_t id : trial.witness_ops)
+    absl::StrAppend(&bytes, id, "\n");
+  for (const auto& [id, fault] : trial.fired_faults)
     absl::StrAppend(&bytes, fault.at, " ", fault.effective, " ", id, "\n");
   return bytes;
 }
@@ -186,10 +191,10 @@ Trial DecodeTrial(Slice bytes) {
     const std::vector<Slice> words =
         absl::StrSplit(line, absl::MaxSplits(' ', 2));
     if (words.size() == 1) {
-      WR_CHECK(absl::SimpleAtoi(line, &trial.story.emplace_back()));
+      WR_CHECK(absl::SimpleAtoi(line, &trial.witness_ops.emplace_back()));
       continue;
     }
-    FiredFault& fault = trial.fired[std::string(words[2])];
+    FiredFault& fault = trial.fired_faults[std::string(words[2])];
     WR_CHECK(absl::SimpleAtoi(words[0], &fault.at));
     fault.effective = words[1] == "1";
   }

@@ -15,8 +15,8 @@ namespace wringer::sim {
 
 // The write latency and availability that clients observed.
 struct WriteCost {
-  Nanos write = 0;           // median write latency
-  Nanos outage = 0;          // LongestOutageOf the writes
+  Nanos median_latency = 0;  // median write latency
+  Nanos longest_outage = 0;  // LongestOutageOf the writes
   std::uint64_t writes = 0;  // acknowledged
   bool has_leader = false;
   bool lost_leader = false;  // a leader's term ended during the load
@@ -30,34 +30,36 @@ struct FiredFault {
 
 // These have no pointers, so their bytes can be sent as they are.
 struct TrialMetrics {
-  bool shows = false;  // a violation matches the signature
+  bool shows_failure = false;  // a violation matches the signature
   // Moreover, the run can replace the original as the example of the failure.
-  bool same = false;
+  bool can_replace_original = false;
   // It does not show the failure, is conclusive, and breaks no other rule.
   bool passes = false;
   bool all_checks_hold = false;  // even those that the design need not pass
   std::uint64_t events = 0;
   std::uint64_t operations = 0;  // successful
   WriteCost write_cost{};
-  Nanos seen_at = -1;  // when the failure was detected; -1: after the load
+  // When the failure was detected; -1: after the load.
+  Nanos detected_in_load_at = -1;
   Nanos detected_at = kNever;  // the same, also after the load
   Nanos lost_at = -1;          // when a crash lost the write; -1: not traced
-  // The number of the key that the operations of `story` share, if any.
-  std::uint64_t story_key = ~std::uint64_t{0};
+  // The number of the key that the operations of `witness_ops` share, if any.
+  std::uint64_t witness_key = ~std::uint64_t{0};
 };
 
 struct Trial : TrialMetrics {
-  std::vector<std::uint64_t> story{};  // ids of the operations that prove it
-  std::map<std::string, FiredFault> fired{};  // by id
+  // Ids of the operations that prove it.
+  std::vector<std::uint64_t> witness_ops{};
+  std::map<std::string, FiredFault> fired_faults{};  // by id
 };
 
 // The failure that reruns look for, and what else the original run showed.
 struct TargetFailure {
   Signature signature;
-  bool waived = false;    // the scenario expects or permits it
-  bool is_first = true;   // no other violation explains it
-  bool stuck = false;     // the run also has liveness/stuck
-  bool has_load = false;  // a client made a call during the load
+  bool waived = false;            // the scenario expects or permits it
+  bool is_root_violation = true;  // no other violation explains it
+  bool stuck = false;             // the run also has liveness/stuck
+  bool has_load = false;          // a client made a call during the load
   bool has_data = false;  // a checker had data, and so had each one of [expect]
   // How bad the measurement of a missed limit was, in its own unit. A rerun
   // shows the failure only if it is at least half as bad, because a limit that
@@ -68,7 +70,7 @@ struct TargetFailure {
   bool may_be_premature = false;
 
   // True if the failure may be about progress, and so depend on run.settle.
-  bool liveness() const {
+  bool is_liveness_failure() const {
     return may_be_premature || signature.rule.starts_with("liveness/");
   }
   // True if it is a limit of [expect], which is meant for the original load.

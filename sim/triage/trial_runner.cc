@@ -37,12 +37,12 @@ class TrialRunner::Batch {
   std::vector<Trial> Run() {
     TakeResults();
     if (done()) return std::move(trials_);
-    WorkerPoolOptions options = runner_.pool_;
+    WorkerPoolOptions options = runner_.pool_options_;
     options.workers =
         std::min(options.workers, int(texts_.size() - trials_.size()));
     // Workers are forked with their first job, so they inherit the texts.
     WorkerPool pool(options, [this](std::uint64_t job) {
-      return runner_.RunText(texts_[job]);
+      return runner_.RunScenarioText(texts_[job]);
     });
     while (!done()) {
       next_ = trials_.size();
@@ -62,12 +62,12 @@ class TrialRunner::Batch {
   void TakeResults() {
     while (!done()) {
       const std::uint64_t hash = hashes_[trials_.size()];
-      const bool is_free = runner_.charged_.contains(hash);
+      const bool is_free = runner_.charged_variants_.contains(hash);
       runner_.stopped_ = !is_free && !runner_.HasBudgetForRerun();
-      const auto known = runner_.known_.find(hash);
-      if (runner_.stopped_ || known == runner_.known_.end()) return;
+      const auto known = runner_.cached_trials_.find(hash);
+      if (runner_.stopped_ || known == runner_.cached_trials_.end()) return;
       if (!is_free) {
-        runner_.charged_.insert(hash);
+        runner_.charged_variants_.insert(hash);
         // An invalid scenario has no events, and costs nothing.
         runner_.runs_ += known->second.events > 0;
         runner_.events_ += known->second.events;
@@ -80,8 +80,8 @@ class TrialRunner::Batch {
   std::optional<std::uint64_t> Next() {
     while (!done() && next_ < texts_.size()) {
       const std::size_t job = next_++;
-      const auto known = runner_.known_.find(hashes_[job]);
-      if (known == runner_.known_.end()) return job;
+      const auto known = runner_.cached_trials_.find(hashes_[job]);
+      if (known == runner_.cached_trials_.end()) return job;
       if (accept_(known->second)) next_ = texts_.size();
     }
     return std::nullopt;
@@ -90,7 +90,7 @@ class TrialRunner::Batch {
   void OnResult(const JobResult& result) {
     // The proposal runs again. After a second kill it shows nothing.
     if (KilledFromOutside(result) && killed_.insert(result.job).second) return;
-    const Trial& trial = runner_.known_[hashes_[result.job]] =
+    const Trial& trial = runner_.cached_trials_[hashes_[result.job]] =
         runner_.TrialOfJob(result);
     if (accept_(trial)) next_ = texts_.size();
     TakeResults();
@@ -118,9 +118,10 @@ TrialRunner::TrialRunner(const Scenario& scenario, TargetFailure target,
       options_(std::move(options)),
       limits_(BudgetOf(scenario, options_)) {
   constexpr std::uint64_t kWorkerBytes = std::uint64_t{2} << 30;
-  pool_.workers = options_.workers;
-  pool_.job_real_ns = scenario.run.limits.wall;
-  if (HostSystemOf(scenario) == nullptr) pool_.worker_bytes = kWorkerBytes;
+  pool_options_.workers = options_.workers;
+  pool_options_.job_timeout_ns = scenario.run.limits.wall;
+  if (HostSystemOf(scenario) == nullptr)
+    pool_options_.max_worker_bytes = kWorkerBytes;
 }
 
 std::vector<Trial> TrialRunner::Try(const std::vector<Scenario>& proposals,
@@ -133,13 +134,13 @@ std::vector<Trial> TrialRunner::Try(const std::vector<Scenario>& proposals,
 
 const Trial* TrialRunner::Find(const Scenario& scenario) const {
   const std::uint64_t hash = Hash64(DumpScenario(scenario));
-  return charged_.contains(hash) ? &known_.at(hash) : nullptr;
+  return charged_variants_.contains(hash) ? &cached_trials_.at(hash) : nullptr;
 }
 
 void TrialRunner::Remember(const Scenario& scenario, Trial trial) {
   const std::uint64_t hash = Hash64(DumpScenario(scenario));
-  known_[hash] = std::move(trial);
-  charged_.insert(hash);
+  cached_trials_[hash] = std::move(trial);
+  charged_variants_.insert(hash);
 }
 
 void TrialRunner::SetBudget(const RerunBudget& budget) {
@@ -153,7 +154,7 @@ bool TrialRunner::HasBudgetForRerun() const {
          (runs_ < limits_.max_runs && events_ < limits_.events);
 }
 
-std::string TrialRunner::RunText(const std::string& text) const {
+std::string TrialRunner::RunScenarioText(const std::string& text) const {
   const ParseResult parsed = ParseScenario(text, "rerun");
   if (!parsed.ok()) return EncodeTrial({});
   const Scenario& scenario = *parsed.scenario;
@@ -166,15 +167,16 @@ std::string TrialRunner::RunText(const std::string& text) const {
 }
 
 Trial TrialRunner::TrialOfJob(const JobResult& result) const {
-  if (result.fate == JobOutcome::kCompleted) return DecodeTrial(result.output);
+  if (result.outcome == JobOutcome::kCompleted)
+    return DecodeTrial(result.output);
   const bool same = !KilledFromOutside(result) &&
                     Matches(target_.signature, SignatureOf(result));
   // Its events are unknown. A hang has taken longer than any budget allows.
   constexpr std::uint64_t kEventsOfHang = std::uint64_t{1} << 32;
   return {TrialMetrics{
-      .shows = same,
-      .same = same,
-      .events = result.fate == JobOutcome::kHung ? kEventsOfHang : 1}};
+      .shows_failure = same,
+      .can_replace_original = same,
+      .events = result.outcome == JobOutcome::kHung ? kEventsOfHang : 1}};
 }
 
 }  // namespace wringer::sim

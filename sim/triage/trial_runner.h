@@ -61,20 +61,20 @@ class TrialRunner final : public VariantRunner {
 
   bool HasBudgetForRerun() const;
   // Runs in the worker.
-  std::string RunText(const std::string& text) const;
+  std::string RunScenarioText(const std::string& text) const;
   Trial TrialOfJob(const JobResult& result) const;
 
   const TargetFailure target_;
   const RerunOptions options_;
-  WorkerPoolOptions pool_;
+  WorkerPoolOptions pool_options_;
   RerunBudget limits_;  // in total, with what earlier budgets have spent
   std::uint64_t runs_ = 0;
   std::uint64_t events_ = 0;
   bool stopped_ = false;
   // By the hash of the scenario's text. A worker may have run a variant ahead
   // of its turn; that is charged only if its turn comes.
-  std::map<std::uint64_t, Trial> known_;
-  std::set<std::uint64_t> charged_;
+  std::map<std::uint64_t, Trial> cached_trials_;
+  std::set<std::uint64_t> charged_variants_;
 };
 
 }  // namespace wringer::sim

@@ -44,11 +44,11 @@ class VariantRunner {
     return trials.size() - 1;
   }
   // Trial::same of each proposal; false for those that were not tried.
-  std::vector<bool> Failing(const std::vector<Scenario>& proposals) {
+  std::vector<bool> WhichStillFail(const std::vector<Scenario>& proposals) {
     std::vector<bool> failing;
     for (const Trial& trial :
          Try(proposals, [](const Trial&) { return false; }))
-      failing.push_back(trial.same);
+      failing.push_back(trial.can_replace_original);
     failing.resize(proposals.size());
     return failing;
   }

@@ -22,20 +22,20 @@ namespace {
 
 // The timer ends the process if the limit passed this long ago, and the run has
 // used this much CPU time since it last checked the limit.
-constexpr std::int64_t kGrace = 2'000'000'000;
-// If the run got less CPU time than kGrace, the machine is probably busy. In
-// this case the timer ends the process only this long after the limit.
-constexpr std::int64_t kStarvedGrace = 60'000'000'000;
+constexpr std::int64_t kGraceNanos = 2'000'000'000;
+// If the run got less CPU time than kGraceNanos, the machine is probably busy.
+// In this case the timer ends the process only this long after the limit.
+constexpr std::int64_t kStarvedGraceNanos = 60'000'000'000;
 
 // The end of the allowed time, by the host's clock.
-volatile std::int64_t wall_end = 0;
+volatile std::int64_t wall_deadline = 0;
 // The CPU time of the process when the run last checked the time limit.
 volatile std::int64_t cpu_at_last_check = 0;
 // True while a line of the trace is printed, which may wait for its reader.
-volatile bool printing = false;
+volatile bool is_printing_trace = false;
 
 // The real time of the last run if it exceeded its limit; else 0.
-std::int64_t late_real_ns = 0;
+std::int64_t overdue_run_real_ns = 0;
 // When it began. The time of guests counts only once they have ended.
 std::int64_t cpu_with_children_before = 0;
 
@@ -48,8 +48,8 @@ void SetTimer(long seconds) {
 
 // A signal handler: calls only async-signal-safe functions.
 void OnWallTimer(int) {
-  const std::int64_t late = HostNanos() - wall_end;
-  if (late < kGrace || printing) return;
+  const std::int64_t late = HostNanos() - wall_deadline;
+  if (late < kGraceNanos || is_printing_trace) return;
   constexpr char kEndless[] =
       "INCONCLUSIVE   run.limits.wall exceeded: an event hangs or is very "
       "slow, which is a bug in the database or the simulator\n";
@@ -57,9 +57,9 @@ void OnWallTimer(int) {
       "INCONCLUSIVE   run.limits.wall exceeded, but the run got almost no CPU "
       "time: the machine was busy, or the process was stopped\n";
   ssize_t written = 0;
-  if (ProcessCpuNanos() - cpu_at_last_check >= kGrace) {
+  if (ProcessCpuNanos() - cpu_at_last_check >= kGraceNanos) {
     written = ::write(STDERR_FILENO, kEndless, sizeof(kEndless) - 1);
-  } else if (late >= kStarvedGrace) {
+  } else if (late >= kStarvedGraceNanos) {
     written = ::write(STDERR_FILENO, kStarved, sizeof(kStarved) - 1);
   } else {
     return;
@@ -72,13 +72,13 @@ void OnWallTimer(int) {
 void StartWallLimit(const Scenario& scenario, RunOptions* run) {
   const std::int64_t limit = scenario.run.limits.wall;
   cpu_with_children_before = CpuNanosWithChildren();
-  wall_end = HostNanos() + limit;
+  wall_deadline = HostNanos() + limit;
   cpu_at_last_check = ProcessCpuNanos();
   run->out_of_time = [limit] {
     const std::int64_t now = HostNanos();
     cpu_at_last_check = ProcessCpuNanos();
-    if (now <= wall_end) return false;
-    late_real_ns = limit + (now - wall_end);
+    if (now <= wall_deadline) return false;
+    overdue_run_real_ns = limit + (now - wall_deadline);
     return true;
   };
   ::signal(SIGALRM, OnWallTimer);
@@ -89,10 +89,10 @@ void StartWallLimit(const Scenario& scenario, RunOptions* run) {
   run->trace_sink = [print =
                          std::move(run->trace_sink)](const TraceLine& line) {
     const std::int64_t began = HostNanos();
-    printing = true;
+    is_printing_trace = true;
     print(line);
-    wall_end = wall_end + (HostNanos() - began);
-    printing = false;
+    wall_deadline = wall_deadline + (HostNanos() - began);
+    is_printing_trace = false;
   };
 }
 
@@ -100,9 +100,9 @@ std::string EndWallLimit() {
   SetTimer(0);
   // Keep the handler installed, because a last SIGALRM may still arrive and
   // would otherwise kill the process.
-  wall_end = std::numeric_limits<std::int64_t>::max() - kGrace;
+  wall_deadline = std::numeric_limits<std::int64_t>::max() - kGraceNanos;
   // Warn if the run exceeded its limit and got less than half of one CPU core.
-  const std::int64_t real_ns = std::exchange(late_real_ns, 0);
+  const std::int64_t real_ns = std::exchange(overdue_run_real_ns, 0);
   const std::int64_t late_cpu_ns =
       CpuNanosWithChildren() - cpu_with_children_before;
   if (late_cpu_ns >= real_ns / 2) return "";

@@ -31,7 +31,7 @@ struct MemoryReport {
   Slice shared;
 };
 // This counts a page for each process that maps it, but costs much less.
-constexpr MemoryReport kUpperBound{"status", "RssAnon:", "RssShmem:"};
+constexpr MemoryReport kMemoryUpperBound{"status", "RssAnon:", "RssShmem:"};
 constexpr MemoryReport kExactMemory{"smaps_rollup", "Pss_Anon:", "Pss_Shmem:"};
 
 struct NodeUsage {
@@ -133,7 +133,7 @@ NodeMemory MeasureNode(pid_t init, const MemoryReport& report,
 std::optional<NodeMemory> LargestNodeIfAbove(pid_t worker,
                                              std::uint64_t limit) {
   NodeMemory largest;
-  for (const MemoryReport& report : {kUpperBound, kExactMemory}) {
+  for (const MemoryReport& report : {kMemoryUpperBound, kExactMemory}) {
     largest = {};
     std::uint64_t total = 0;
     std::set<std::string> counted;

@@ -33,8 +33,9 @@ namespace {
 constexpr std::size_t kMaxErrorText = 64 << 10;
 constexpr int kTickMillis = 100;
 // After its time limit, a worker counts as hanging if it was almost always
-// blocked: it ran or waited for a CPU for at most 1/kStarvedShare of the time.
-constexpr std::int64_t kStarvedShare = 20;
+// blocked: it ran or waited for a CPU for at most 1/kMinActiveTimeDivisor of
+// the time.
+constexpr std::int64_t kMinActiveTimeDivisor = 20;
 // A worker that is blocked at least half of the time counts as hanging after
 // kBlockedTimeoutFactor times its time limit.
 constexpr std::int64_t kBlockedTimeoutFactor = 10;
@@ -42,12 +43,12 @@ constexpr std::int64_t kBlockedTimeoutFactor = 10;
 // either, so the time does not count against their limits.
 constexpr std::int64_t kStallThreshold = 500'000'000;
 // An overdue job that polls JobIsOverdue is killed after this much more time.
-constexpr std::int64_t kTimeToExplain = 20'000'000'000;
+constexpr std::int64_t kHangExplanationTimeout = 20'000'000'000;
 // Precedes the argument of AbandonJob in the worker's stderr.
 constexpr std::string_view kExplanationPrefix = "\nwringer: the job hangs: ";
 
 // Set only in a worker.
-OverdueFlags* own_flags = nullptr;
+OverdueFlags* worker_overdue_flags = nullptr;
 
 std::shared_ptr<OverdueFlags> MapOverdueFlags() {
   void* const memory =
@@ -128,7 +129,7 @@ bool UsesTooMuchMemory(pid_t worker, std::uint64_t limit, JobResult* result) {
 }
 
 // The time of a clock; 0 if it cannot be read.
-std::int64_t NanosOf(clockid_t clock) {
+std::int64_t ReadClockNanos(clockid_t clock) {
   timespec now{};
   if (::clock_gettime(clock, &now) != 0) return 0;
   return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
@@ -137,7 +138,7 @@ std::int64_t NanosOf(clockid_t clock) {
 // The processor time that a process has used; 0 if it has ended.
 std::int64_t CpuNanos(pid_t pid) {
   clockid_t clock{};
-  return ::clock_getcpuclockid(pid, &clock) == 0 ? NanosOf(clock) : 0;
+  return ::clock_getcpuclockid(pid, &clock) == 0 ? ReadClockNanos(clock) : 0;
 }
 
 // The CPU time of the living descendants of a process, such as the guests of a
@@ -154,7 +155,7 @@ std::int64_t DescendantCpuNanos(pid_t pid) {
 
 // How long a process was ready to run but waited for a CPU; 0 if the kernel
 // does not count this time.
-std::int64_t QueuedNanos(pid_t pid) {
+std::int64_t RunQueueWaitNanos(pid_t pid) {
   return ReadCounters(pid, "schedstat").second;
 }
 
@@ -173,9 +174,11 @@ bool Drain(int fd, std::string* out, std::size_t most) {
 
 }  // namespace
 
-std::int64_t HostNanos() { return NanosOf(CLOCK_MONOTONIC); }
+std::int64_t HostNanos() { return ReadClockNanos(CLOCK_MONOTONIC); }
 
-std::int64_t ProcessCpuNanos() { return NanosOf(CLOCK_PROCESS_CPUTIME_ID); }
+std::int64_t ProcessCpuNanos() {
+  return ReadClockNanos(CLOCK_PROCESS_CPUTIME_ID);
+}
 
 std::int64_t CpuNanosWithChildren() {
   rusage children{};
@@ -188,14 +191,14 @@ std::int64_t CpuNanosWithChildren() {
 }
 
 bool KilledFromOutside(const JobResult& result) {
-  return result.fate == JobOutcome::kCrashed &&
+  return result.outcome == JobOutcome::kCrashed &&
          (result.signal == SIGKILL || result.signal == SIGTERM);
 }
 
 bool JobIsOverdue() {
-  if (own_flags == nullptr) return false;
-  own_flags->polled = true;
-  return own_flags->overdue;
+  if (worker_overdue_flags == nullptr) return false;
+  worker_overdue_flags->polled = true;
+  return worker_overdue_flags->overdue;
 }
 
 void AbandonJob(const std::string& explanation) {
@@ -211,10 +214,10 @@ std::string HangExplanation(const JobResult& result) {
   return result.output.substr(begin, result.output.find('\n', begin) - begin);
 }
 
-WorkerPool::WorkerPool(const WorkerPoolOptions& options, Work work,
+WorkerPool::WorkerPool(const WorkerPoolOptions& options, JobFunction work,
                        WorkerInit enter)
     : options_(options),
-      work_(std::move(work)),
+      run_job_(std::move(work)),
       init_worker_(std::move(enter)) {
   ::signal(SIGPIPE, SIG_IGN);
   workers_.resize(static_cast<std::size_t>(std::max(1, options.workers)));
@@ -245,14 +248,14 @@ void WorkerPool::Start(Worker& worker) {
     if (::getppid() != parent) ::_exit(3);
     ::signal(SIGINT, SIG_IGN);
     for (const Worker& other : workers_) {
-      for (int fd : {other.to, other.from, other.errors}) {
+      for (int fd : {other.job_fd, other.response_fd, other.stderr_fd}) {
         if (fd >= 0) ::close(fd);
       }
     }
     ::close(jobs[1]);
     ::close(responses[0]);
     ::dup2(errors[1], STDERR_FILENO);
-    own_flags = flags.get();
+    worker_overdue_flags = flags.get();
     if (init_worker_) init_worker_(static_cast<int>(&worker - workers_.data()));
     Serve(jobs[0], responses[1]);
   }
@@ -263,17 +266,17 @@ void WorkerPool::Start(Worker& worker) {
   ::fcntl(errors[0], F_SETFL, O_NONBLOCK);
   worker = Worker{};
   worker.pid = pid;
-  worker.to = jobs[1];
-  worker.from = responses[0];
-  worker.errors = errors[0];
-  worker.flags = std::move(flags);
+  worker.job_fd = jobs[1];
+  worker.response_fd = responses[0];
+  worker.stderr_fd = errors[0];
+  worker.overdue_flags = std::move(flags);
 }
 
 void WorkerPool::Serve(int jobs, int responses) {
   std::uint64_t job = 0;
   while (ReadAll(jobs, &job, sizeof(job))) {
     // The length comes first, so that the parent recognises a partial answer.
-    const std::string response = work_(job);
+    const std::string response = run_job_(job);
     const std::uint64_t size = response.size();
     if (!WriteAll(responses, &size, sizeof(size)) ||
         !WriteAll(responses, response.data(), response.size())) {
@@ -289,13 +292,13 @@ void WorkerPool::AssignJob(Worker& worker, std::uint64_t job) {
     worker.job = job;
     worker.started_ns = HostNanos();
     worker.started_cpu_ns = CpuNanos(worker.pid);
-    worker.started_queued_ns = QueuedNanos(worker.pid);
+    worker.started_queued_ns = RunQueueWaitNanos(worker.pid);
     worker.response.clear();
     worker.stderr_text.clear();
     worker.overdue_ns.reset();
-    worker.flags->polled = false;
-    worker.flags->overdue = false;
-    if (WriteAll(worker.to, &job, sizeof(job))) return;
+    worker.overdue_flags->polled = false;
+    worker.overdue_flags->overdue = false;
+    if (WriteAll(worker.job_fd, &job, sizeof(job))) return;
     Kill(worker);  // the worker died while it was idle
   }
 }
@@ -304,12 +307,13 @@ void WorkerPool::Kill(Worker& worker) {
   if (worker.pid < 0) return;
   ::kill(worker.pid, SIGKILL);
   ::waitpid(worker.pid, nullptr, 0);
-  for (int fd : {worker.to, worker.from, worker.errors}) ::close(fd);
+  for (int fd : {worker.job_fd, worker.response_fd, worker.stderr_fd})
+    ::close(fd);
   worker = Worker{};
 }
 
 void WorkerPool::ReadErrors(Worker& worker) {
-  Drain(worker.errors, &worker.stderr_text, kMaxErrorText);
+  Drain(worker.stderr_fd, &worker.stderr_text, kMaxErrorText);
 }
 
 bool WorkerPool::TakeResponse(Worker& worker, JobResult* result) {
@@ -317,7 +321,7 @@ bool WorkerPool::TakeResponse(Worker& worker, JobResult* result) {
   if (worker.response.size() < sizeof(size)) return false;
   std::memcpy(&size, worker.response.data(), sizeof(size));
   if (worker.response.size() < sizeof(size) + size) return false;
-  result->fate = JobOutcome::kCompleted;
+  result->outcome = JobOutcome::kCompleted;
   result->output = worker.response.substr(sizeof(size), size);
   worker.job.reset();
   return true;
@@ -327,33 +331,35 @@ std::int64_t WorkerPool::Worker::JobCpuNanos() const {
   return CpuNanos(pid) - started_cpu_ns + DescendantCpuNanos(pid);
 }
 
-bool WorkerPool::Hangs(const Worker& worker, std::int64_t real_ns) const {
-  const std::int64_t limit = options_.job_real_ns;
+bool WorkerPool::IsHung(const Worker& worker, std::int64_t real_ns) const {
+  const std::int64_t limit = options_.job_timeout_ns;
   if (real_ns <= limit) return false;
   if (worker.JobCpuNanos() >= limit) return true;
   const std::int64_t cpu_ns = CpuNanos(worker.pid) - worker.started_cpu_ns;
   const std::int64_t ready_ns =
-      cpu_ns + QueuedNanos(worker.pid) - worker.started_queued_ns;
+      cpu_ns + RunQueueWaitNanos(worker.pid) - worker.started_queued_ns;
   // The worker mostly runs or waits for a CPU. If it is in an endless loop, its
   // CPU time will reach the limit later.
   if (ready_ns > real_ns / 2) return false;
-  return ready_ns <= real_ns / kStarvedShare ||
+  return ready_ns <= real_ns / kMinActiveTimeDivisor ||
          real_ns / kBlockedTimeoutFactor > limit;
 }
 
-bool WorkerPool::Overdue(Worker& worker, JobResult* result) {
-  if (!worker.overdue_ns && Hangs(worker, result->real_ns)) {
+bool WorkerPool::KillIfOverLimit(Worker& worker, JobResult* result) {
+  if (!worker.overdue_ns && IsHung(worker, result->real_ns)) {
     worker.overdue_ns = result->real_ns;
     worker.overdue_cpu_ns = worker.JobCpuNanos();
-    worker.flags->overdue = true;
+    worker.overdue_flags->overdue = true;
   }
   const bool hung = worker.overdue_ns.has_value();
-  const bool explains = hung && worker.flags->polled &&
-                        result->real_ns < *worker.overdue_ns + kTimeToExplain;
-  const bool fat = UsesTooMuchMemory(worker.pid, options_.worker_bytes, result);
+  const bool explains =
+      hung && worker.overdue_flags->polled &&
+      result->real_ns < *worker.overdue_ns + kHangExplanationTimeout;
+  const bool fat =
+      UsesTooMuchMemory(worker.pid, options_.max_worker_bytes, result);
   if ((!hung || explains) && !fat) return false;
   ReadErrors(worker);
-  result->fate = hung ? JobOutcome::kHung : JobOutcome::kOutOfMemory;
+  result->outcome = hung ? JobOutcome::kHung : JobOutcome::kOutOfMemory;
   result->cpu_ns = hung ? worker.overdue_cpu_ns : worker.JobCpuNanos();
   result->output = std::move(worker.stderr_text);
   Kill(worker);
@@ -364,27 +370,30 @@ void WorkerPool::CollectExit(Worker& worker, JobResult* result) {
   ReadErrors(worker);
   int status = 0;
   ::waitpid(worker.pid, &status, 0);
-  result->fate = worker.overdue_ns ? JobOutcome::kHung : JobOutcome::kCrashed;
+  result->outcome =
+      worker.overdue_ns ? JobOutcome::kHung : JobOutcome::kCrashed;
   result->cpu_ns = worker.overdue_cpu_ns;
   result->signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   result->exit_code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
   result->output = std::move(worker.stderr_text);
-  for (int fd : {worker.to, worker.from, worker.errors}) ::close(fd);
+  for (int fd : {worker.job_fd, worker.response_fd, worker.stderr_fd})
+    ::close(fd);
   worker = Worker{};
 }
 
-bool WorkerPool::Collect(Worker& worker, JobResult* result) {
+bool WorkerPool::CollectResult(Worker& worker, JobResult* result) {
   result->job = *worker.job;
   result->worker = static_cast<int>(&worker - workers_.data());
   result->real_ns = HostNanos() - worker.started_ns;
   ReadErrors(worker);
-  const bool open = Drain(worker.from, &worker.response, ~std::size_t{0});
+  const bool open =
+      Drain(worker.response_fd, &worker.response, ~std::size_t{0});
   if (TakeResponse(worker, result)) return true;
   if (!open) {
     CollectExit(worker, result);
     return true;
   }
-  return Overdue(worker, result);
+  return KillIfOverLimit(worker, result);
 }
 
 void WorkerPool::ExtendDeadlines(std::int64_t stalled_ns) {
@@ -392,7 +401,8 @@ void WorkerPool::ExtendDeadlines(std::int64_t stalled_ns) {
   for (Worker& worker : workers_) worker.started_ns += stalled_ns;
 }
 
-void WorkerPool::Run(const Next& next, const Done& done, const Tick& tick) {
+void WorkerPool::Run(const NextJobCallback& next, const DoneCallback& done,
+                     const TickCallback& tick) {
   bool more = true;
   for (;;) {
     std::vector<pollfd> waiting;
@@ -402,7 +412,7 @@ void WorkerPool::Run(const Next& next, const Done& done, const Tick& tick) {
         more = job.has_value();
         if (job) AssignJob(worker, *job);
       }
-      if (worker.job) waiting.push_back({worker.from, POLLIN, 0});
+      if (worker.job) waiting.push_back({worker.response_fd, POLLIN, 0});
     }
     if (waiting.empty()) return;
     const std::int64_t began = HostNanos();
@@ -410,7 +420,7 @@ void WorkerPool::Run(const Next& next, const Done& done, const Tick& tick) {
     ExtendDeadlines(HostNanos() - began - kTickMillis * 1'000'000);
     for (Worker& worker : workers_) {
       JobResult result;
-      if (worker.job && Collect(worker, &result)) done(result);
+      if (worker.job && CollectResult(worker, &result)) done(result);
     }
     if (!tick()) return;
   }

@@ -35,7 +35,7 @@ enum class JobOutcome : std::uint8_t {
 
 struct JobResult {
   std::uint64_t job = 0;
-  JobOutcome fate = JobOutcome::kCompleted;
+  JobOutcome outcome = JobOutcome::kCompleted;
   std::string output;  // the response, or the worker's stderr
   int signal = 0;      // if kCrashed by a signal
   int exit_code = 0;   // if kCrashed by an exit
@@ -56,9 +56,9 @@ struct WorkerPoolOptions {
   // The time limit of a job. A worker that is ready to run is measured by its
   // CPU time, so that slow runs on a busy machine are not reported. A blocked
   // worker is measured by real time.
-  std::int64_t job_real_ns = 120'000'000'000;
+  std::int64_t job_timeout_ns = 120'000'000'000;
   // Resident memory, with that of programs as nodes; 0: no limit.
-  std::uint64_t worker_bytes = kWorkerBytesWithPrograms;
+  std::uint64_t max_worker_bytes = kWorkerBytesWithPrograms;
 };
 
 // A job that can explain its own hang calls this regularly. Returns true once
@@ -76,17 +76,17 @@ struct OverdueFlags;  // worker_pool.cc
 class WorkerPool {
  public:
   // Runs one job in the worker and returns the response. May crash.
-  using Work = std::function<std::string(std::uint64_t job)>;
+  using JobFunction = std::function<std::string(std::uint64_t job)>;
   // Called in each new worker process before its first job.
   using WorkerInit = std::function<void(int worker)>;
   // Called in the parent. Returns the next job, or nullopt if none is left.
-  using Next = std::function<std::optional<std::uint64_t>()>;
-  using Done = std::function<void(const JobResult& result)>;
+  using NextJobCallback = std::function<std::optional<std::uint64_t>()>;
+  using DoneCallback = std::function<void(const JobResult& result)>;
   // Called at least ten times a second while jobs run; false stops the pool.
   // Running jobs are then abandoned and not reported.
-  using Tick = std::function<bool()>;
+  using TickCallback = std::function<bool()>;
 
-  WorkerPool(const WorkerPoolOptions& options, Work work,
+  WorkerPool(const WorkerPoolOptions& options, JobFunction work,
              WorkerInit enter = {});
   ~WorkerPool();
   WorkerPool(const WorkerPool&) = delete;
@@ -94,21 +94,22 @@ class WorkerPool {
 
   // Returns when every job has ended or `tick` returned false. `done` gets
   // the results in order of completion.
-  void Run(const Next& next, const Done& done, const Tick& tick);
+  void Run(const NextJobCallback& next, const DoneCallback& done,
+           const TickCallback& tick);
 
  private:
   struct Worker {
     pid_t pid = -1;
-    int to = -1;      // jobs
-    int from = -1;    // answers
-    int errors = -1;  // its stderr
+    int job_fd = -1;       // jobs
+    int response_fd = -1;  // answers
+    int stderr_fd = -1;    // its stderr
     std::optional<std::uint64_t> job;
     std::int64_t started_ns = 0;
     std::int64_t started_cpu_ns = 0;
     std::int64_t started_queued_ns = 0;
     std::string response;  // the part that has arrived
     std::string stderr_text;
-    std::shared_ptr<OverdueFlags> flags;
+    std::shared_ptr<OverdueFlags> overdue_flags;
     // The real time of the job when it was told that it is overdue.
     std::optional<std::int64_t> overdue_ns;
     std::int64_t overdue_cpu_ns = 0;  // its CPU time at that moment
@@ -125,16 +126,16 @@ class WorkerPool {
   void ReadErrors(Worker& worker);
   // Reads what has arrived. If the job is finished, fills in `*result` and
   // returns true.
-  bool Collect(Worker& worker, JobResult* result);
+  bool CollectResult(Worker& worker, JobResult* result);
   bool TakeResponse(Worker& worker, JobResult* result);
-  bool Hangs(const Worker& worker, std::int64_t real_ns) const;
+  bool IsHung(const Worker& worker, std::int64_t real_ns) const;
   // Extends the jobs' time limits by the time this process was not running.
   void ExtendDeadlines(std::int64_t stalled_ns);
-  bool Overdue(Worker& worker, JobResult* result);
+  bool KillIfOverLimit(Worker& worker, JobResult* result);
   void CollectExit(Worker& worker, JobResult* result);
 
   const WorkerPoolOptions options_;
-  const Work work_;
+  const JobFunction run_job_;
   const WorkerInit init_worker_;
   std::vector<Worker> workers_;
 };

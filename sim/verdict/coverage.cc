@@ -24,7 +24,8 @@ Coverage CoverageOf(const History& history, bool judged) {
   return coverage;
 }
 
-History Before(std::int64_t ns, const History& history, Coverage* coverage) {
+History HistoryBefore(std::int64_t ns, const History& history,
+                      Coverage* coverage) {
   History rest = history;
   *coverage = CoverageOf(rest, /*judged=*/false);
   rest.TruncateAt(ns);

@@ -25,8 +25,8 @@ bool HasGuarantee(const reports::Operation& op);
 Coverage CoverageOf(const reports::History& history, bool judged);
 
 // The history until `ns`; see History::TruncateAt. Sets `*coverage`.
-reports::History Before(std::int64_t ns, const reports::History& history,
-                        Coverage* coverage);
+reports::History HistoryBefore(std::int64_t ns, const reports::History& history,
+                               Coverage* coverage);
 
 }  // namespace wringer::sim
 

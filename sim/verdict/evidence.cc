@@ -48,7 +48,7 @@ std::string WhyNoReads(const RunResult& result, const std::string& id) {
                                          : "no read succeeded during the load";
 }
 
-bool IsStated(const ExpectSpec& expect, const std::string& id) {
+bool IsCheckRequested(const ExpectSpec& expect, const std::string& id) {
   if (id == "linearizable") {
     return expect.consistency == Consistency::kLinearizable;
   }
@@ -87,8 +87,9 @@ std::vector<std::uint32_t> DiskCorruptionFaults(const RunResult& result,
 }
 
 // The Guarantee bits that the design may violate because of this fault.
-std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
-                          const LedgerEntry& entry) {
+std::uint8_t GuaranteesWaivedBy(const Scenario& scenario,
+                                const RunResult& result,
+                                const LedgerEntry& entry) {
   const std::optional<FaultKind> kind = EffectiveKind(entry);
   if (!kind) return SystemOf(scenario).MayViolate(scenario, {});
   std::uint8_t allowed = SystemOf(scenario).MayViolate(scenario, {*kind});
@@ -109,11 +110,13 @@ std::uint8_t GuaranteesOf(const Scenario& scenario, const RunResult& result,
 // of our own database can be inspected instead.
 bool DataIsUnknown(const RunResult& result) {
   const LivenessFacts& facts = result.liveness;
-  if (absl::c_any_of(facts.unserved, ShowsPermanentOutage)) return true;
+  if (absl::c_any_of(facts.unserved_requests, ShowsPermanentOutage))
+    return true;
   const auto was_read = [&facts](const reports::Operation& op) {
-    return op.Observes() && op.call_ns >= facts.healed;
+    return op.ObservesVersion() && op.call_ns >= facts.healed_at;
   };
-  return !facts.unserved.empty() && !result.history.final_state().recorded &&
+  return !facts.unserved_requests.empty() &&
+         !result.history.final_state().recorded &&
          absl::c_none_of(result.history.ops(), was_read);
 }
 
@@ -131,7 +134,7 @@ std::optional<FaultKind> EffectiveKind(const LedgerEntry& entry) {
   if (kind == FaultKind::kIgnoredSync && entry.effect.silent_losses == 0) {
     return {};
   }
-  const bool kept_all = InfoOf(kind).breaks == FaultClass::kPowerLoss &&
+  const bool kept_all = InfoOf(kind).fault_class == FaultClass::kPowerLoss &&
                         entry.effect.lost_on_disk == 0;
   return kept_all ? FaultKind::kCrash : kind;
 }
@@ -142,24 +145,24 @@ LoadCounts CountLoad(const RunResult& result) {
     if (op.call_ns < 0 || op.call_ns >= result.load_ended) continue;
     LoadCount& kind =
         op.kind == reports::OpKind::kGet ? counts.reads : counts.writes;
-    ++kind.asked;
+    ++kind.called;
     if (op.outcome == reports::Outcome::kOk) ++kind.ok;
   }
   for (const reports::Scan& scan : result.history.scans()) {
     if (scan.call_ns < 0 || scan.call_ns >= result.load_ended) continue;
-    ++counts.reads.asked;
+    ++counts.reads.called;
     if (scan.outcome == reports::Outcome::kOk) ++counts.reads.ok;
   }
   for (const reports::Transaction& txn : result.history.transactions()) {
     if (txn.call_ns < 0 || txn.call_ns >= result.load_ended) continue;
     LoadCount& kind = txn.ReadsOnly() ? counts.reads : counts.writes;
-    ++kind.asked;
+    ++kind.called;
     if (txn.outcome == reports::Outcome::kOk) ++kind.ok;
   }
   for (const reports::Exchange& call : result.history.exchanges()) {
     if (call.phase != reports::Phase::kLoad) continue;
     LoadCount& kind = call.ReadsOnly() ? counts.reads : counts.writes;
-    ++kind.asked;
+    ++kind.called;
     kind.ok += reports::WasServed(result.history, call);
   }
   return counts;
@@ -170,7 +173,7 @@ std::optional<Nanos> WaivedFrom(const Scenario& scenario,
   const std::uint8_t without = SystemOf(scenario).MayViolate(scenario, {});
   std::optional<Nanos> first;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (GuaranteesOf(scenario, result, entry) == without) continue;
+    if (GuaranteesWaivedBy(scenario, result, entry) == without) continue;
     first = std::min(first.value_or(entry.fired_at), entry.fired_at);
   }
   return first;
@@ -180,30 +183,33 @@ std::uint8_t WaivedGuarantees(const Scenario& scenario,
                               const RunResult& result) {
   std::uint8_t allowed = SystemOf(scenario).MayViolate(scenario, {});
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    allowed |= GuaranteesOf(scenario, result, entry);
+    allowed |= GuaranteesWaivedBy(scenario, result, entry);
   }
   return allowed;
 }
 
 void JudgeHaltedReplicas(const ExpectSpec& expect, const RunResult& result,
                          std::vector<CheckResult>* checks) {
-  if (result.refusing.empty()) return;
+  if (result.halted_by_corruption.empty()) return;
   const auto& replicas = result.history.final_state().replicas;
   const auto agree = absl::c_count_if(
       replicas,
       [](const reports::FinalReplica& replica) { return replica.reachable; });
-  std::string names = NodeNames(result.refusing);
-  absl::StrAppend(&names, result.refusing.size() == 1 ? " is" : " are",
+  std::string names = NodeNames(result.halted_by_corruption);
+  absl::StrAppend(&names,
+                  result.halted_by_corruption.size() == 1 ? " is" : " are",
                   " out of service");
   for (CheckResult& check : *checks) {
     if (check.id != "convergence" || !check.holds()) continue;
-    check.summary = absl::StrCat(agree, " of ",
-                                 agree + std::ptrdiff_t(result.refusing.size()),
-                                 " replicas, ", check.summary, "; ", names);
+    check.summary =
+        absl::StrCat(agree, " of ",
+                     agree + std::ptrdiff_t(result.halted_by_corruption.size()),
+                     " replicas, ", check.summary, "; ", names);
     if (!expect.converges) continue;
     reports::Finding finding{.kind = "late-convergence"};
     reports::SetVisibleAtEnd(result.history, &finding);
-    finding.faults = DiskCorruptionFaults(result, result.refusing.front());
+    finding.faults =
+        DiskCorruptionFaults(result, result.halted_by_corruption.front());
     finding.explanation = {
         absl::StrCat("At the end ", names, ": a fault corrupted the disk."),
         absl::StrCat("Violated property: all replicas converge within ",
@@ -236,15 +242,15 @@ std::vector<Rule> MarkUntested(const ExpectSpec& expect,
                   &check);
     }
     // Replicas may hold equal data for a moment while their logs differ.
-    if (check.id == "convergence" && result.end == RunEnd::kStuck) {
+    if (check.id == "convergence" && result.end_reason == RunEnd::kStuck) {
       SetUntested("the cluster did not become idle", &check);
       // A difference is then no violation, but [expect] is not met either.
-      if (!check.guaranteed && IsStated(expect, check.id)) {
+      if (!check.guaranteed && IsCheckRequested(expect, check.id)) {
         check.status = CheckStatus::kNotApplicable;
       }
     }
     if (check.status == CheckStatus::kNotApplicable &&
-        IsStated(expect, check.id)) {
+        IsCheckRequested(expect, check.id)) {
       check.status = CheckStatus::kInconclusive;
       check.guaranteed = true;  // also if some lost writes are tolerated
       check.notes.insert(check.notes.begin(), check.summary);

@@ -19,13 +19,13 @@ namespace wringer::sim {
 // Counts the operations called during the load. Preload writes and final reads
 // do not count.
 struct LoadCount {
-  std::uint64_t asked = 0;
+  std::uint64_t called = 0;
   std::uint64_t ok = 0;
 };
 struct LoadCounts {
   LoadCount reads;
   LoadCount writes;
-  std::uint64_t asked() const { return reads.asked + writes.asked; }
+  std::uint64_t called() const { return reads.called + writes.called; }
   std::uint64_t ok() const { return reads.ok + writes.ok; }
 };
 LoadCounts CountLoad(const RunResult& result);

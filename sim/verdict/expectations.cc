@@ -98,7 +98,7 @@ ExpectationResult ResultOfKey(Slice key, const ExpectSpec& expect,
 std::vector<ExpectationResult> ResultsOfExpectations(const Scenario& scenario,
                                                      const Verdict& verdict) {
   const ScenarioSource& source = scenario.source;
-  std::vector<Slice> keys = StatedKeys(scenario.expect);
+  std::vector<Slice> keys = NonDefaultExpectKeys(scenario.expect);
   // Generated runs set the first three themselves. The others may be written
   // with their default value.
   for (const Slice key :
@@ -126,7 +126,7 @@ bool WasCutShort(const LedgerEntry& entry, const RunResult& result) {
 
 const ExpectationResult* UntestedGuarantee(const Scenario& scenario,
                                            const Verdict& verdict) {
-  std::vector<Slice> stated = StatedKeys(scenario.expect);
+  std::vector<Slice> stated = NonDefaultExpectKeys(scenario.expect);
   // These differ from their defaults only when they turn a check off.
   std::erase(stated, "survives");
   std::erase(stated, "recovers_under_load");

@@ -15,7 +15,8 @@ void Inspector::ChooseChecks(const Scenario&, const RunResult& result,
 Inspector::Checks Inspector::CheckUnwaived(const RunResult& result, Nanos from,
                                            const reports::CheckOptions& options,
                                            Coverage* coverage) const {
-  return reports::CheckHistory(Before(from, result.history, coverage), options);
+  return reports::CheckHistory(HistoryBefore(from, result.history, coverage),
+                               options);
 }
 
 const Inspector& InspectorOf(const Scenario& scenario) {

@@ -44,7 +44,8 @@ class Inspector {
 
   // Called last: refines the findings and the coverage, and adds the results of
   // its own rules.
-  virtual void Complete(const Scenario&, const RunResult&, Verdict*) const {}
+  virtual void CompleteVerdict(const Scenario&, const RunResult&,
+                               Verdict*) const {}
 };
 
 // System::inspector(), or the default one.

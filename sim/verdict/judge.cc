@@ -28,9 +28,9 @@ class RunJudge {
       : scenario_(scenario), expect_(scenario.expect), result_(result) {}
 
   Verdict Decide() {
-    verdict_.stopped = result_.end == RunEnd::kStopped;
-    const bool whole =
-        result_.end == RunEnd::kCompleted || result_.end == RunEnd::kStuck;
+    verdict_.stopped_early = result_.end_reason == RunEnd::kStopped;
+    const bool whole = result_.end_reason == RunEnd::kCompleted ||
+                       result_.end_reason == RunEnd::kStuck;
     JudgeSafety(scenario_, result_, &verdict_);
     if (whole) {
       JudgeLiveness(scenario_, result_, &verdict_);
@@ -45,12 +45,12 @@ class RunJudge {
       const bool untested =
           scenario_.source.generated &&
           (result.rule == Rule::kHasLoad ||
-           absl::c_linear_search(verdict_.without_data, result.rule));
+           absl::c_linear_search(verdict_.rules_without_data, result.rule));
       (untested ? verdict_.untested : verdict_.inconclusive) = true;
     }
     if (expect_.violation) {
       verdict_.expected = *expect_.violation;
-      verdict_.expected_seen = verdict_.Shows(verdict_.expected);
+      verdict_.expected_seen = verdict_.HasViolation(verdict_.expected);
     }
     verdict_.expectations = ResultsOfExpectations(scenario_, verdict_);
     if (whole) JudgeEvidence();
@@ -82,7 +82,7 @@ class RunJudge {
   }
 
   void JudgeValidity(bool whole) {
-    if (!whole && !verdict_.stopped) Undecided(Rule::kWithinLimits);
+    if (!whole && !verdict_.stopped_early) Undecided(Rule::kWithinLimits);
     if (!whole) return;
     if (!result_.liveness.start_failure.empty()) return;
     JudgeSteps();
@@ -90,7 +90,7 @@ class RunJudge {
     JudgeFinalReads();
     // A scenario that expects a violation fails if that does not appear.
     if (expect_.violation) return;
-    const std::uint64_t asked = CountLoad(result_).asked();
+    const std::uint64_t asked = CountLoad(result_).called();
     if (asked == 0 && result_.invariants.empty() && NeedsLoad())
       Undecided(Rule::kHasLoad);
     // A planted bug whose line never ran changed nothing.
@@ -103,7 +103,7 @@ class RunJudge {
   void JudgeFinalReads() {
     const LivenessFacts& facts = result_.liveness;
     if (facts.final_reads.status == FinalReadFacts::Status::kIncomplete &&
-        facts.unserved.empty() && verdict_.violations.empty()) {
+        facts.unserved_requests.empty() && verdict_.violations.empty()) {
       Undecided(Rule::kReadsEverything);
     }
   }

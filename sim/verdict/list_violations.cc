@@ -39,7 +39,8 @@ std::vector<PrintedLine> OutputSinceLastStart(const RunResult& result) {
   std::vector<PrintedLine> lines;
   for (const LogEntry& entry : result.log.entries()) {
     if (entry.first_at < since) usual.insert(entry.pattern);
-    if (IsClient(entry.node) || entry.text.starts_with(kHarnessLinePrefix))
+    if (IsClient(entry.node) ||
+        entry.first_line.starts_with(kHarnessLinePrefix))
       continue;
     if (!starts.contains(entry.node))
       starts[entry.node] = LastStart(result, entry.node);
@@ -51,10 +52,10 @@ std::vector<PrintedLine> OutputSinceLastStart(const RunResult& result) {
 }
 
 // What tells two violations with the same id apart.
-auto VariantOf(const Violation& violation) {
+auto DeduplicationKey(const Violation& violation) {
   const CheckEvidence* const found = violation.Get<CheckEvidence>();
   const LostValue* const lost = violation.lost_value();
-  return std::tuple(found != nullptr ? Slice(found->workload) : Slice(),
+  return std::tuple(found != nullptr ? Slice(found->workload_check) : Slice(),
                     found != nullptr ? found->origin : std::nullopt,
                     lost != nullptr ? FateName(lost->fate) : Slice());
 }
@@ -99,7 +100,7 @@ class ViolationList {
     return expect_.violation == id || absl::c_linear_search(expect_.also, id);
   }
 
-  Nanos end() const { return result_.ended - result_.load_began; }
+  Nanos end() const { return result_.ended_at - result_.load_began; }
 
   // A crash or a sanitizer's report is followed at once by the exit of the same
   // program.
@@ -121,7 +122,7 @@ class ViolationList {
     const ServiceLevel& level = verdict_.service_level;
     const std::optional<Nanos>& window = expect_.availability.window;
     if (rule == Rule::kExpectAvailability && window)
-      return {level.window.from_ns, level.window.from_ns + *window};
+      return {level.worst_window.from_ns, level.worst_window.from_ns + *window};
     if (rule == Rule::kExpectWriteOutage) return level.write_outage.time;
     if (rule == Rule::kExpectReadOutage) return level.read_outage.time;
     if (rule == Rule::kExpectThroughput) return level.throughput.window;
@@ -138,7 +139,8 @@ class ViolationList {
     set(end(), kNoNode);
     if (const reports::Finding* const anomaly = violation->anomaly()) {
       set(anomaly->at_ns, kNoNode);
-    } else if (const Finding* const found = violation->Get<Finding>()) {
+    } else if (const OracleViolation* const found =
+                   violation->Get<OracleViolation>()) {
       set(found->at, found->node);
     } else if (const Invariant* const broken = violation->Get<Invariant>()) {
       set(broken->failure->at, broken->failure->node);
@@ -159,18 +161,18 @@ class ViolationList {
   // Lower is easier. The easiest anomaly names its write, and a client of the
   // load has noticed it.
   int ReadabilityCost(const reports::Finding& finding) const {
-    const bool has_victim = finding.victim_op != reports::kNoOp;
+    const bool has_victim = finding.missed_write != reports::kNoOp;
     const int effort = has_victim ? 0 : 2;
     if (finding.proof_op == reports::kNoOp) return effort + 2;
     const reports::Operation& proof = result_.history.op(finding.proof_op);
     // A client cannot see that a delete was lost if the key has no value.
     if (has_victim && !proof.found &&
-        result_.history.op(finding.victim_op).kind ==
+        result_.history.op(finding.missed_write).kind ==
             reports::OpKind::kDelete) {
       return effort + 2;
     }
     const bool of_load = proof.client <= scenario_.workload.clients;
-    return effort + (proof.Observes() && of_load ? 0 : 1);
+    return effort + (proof.ObservesVersion() && of_load ? 0 : 1);
   }
 
   std::optional<PhantomOrigin> OriginOf(const reports::Finding& finding) const {
@@ -178,8 +180,8 @@ class ViolationList {
         TraitsOf(scenario_).white_box) {
       return std::nullopt;
     }
-    if (finding.victim_op == reports::kNoOp) return PhantomOrigin::kNoWrite;
-    const reports::Operation& write = result_.history.op(finding.victim_op);
+    if (finding.missed_write == reports::kNoOp) return PhantomOrigin::kNoWrite;
+    const reports::Operation& write = result_.history.op(finding.missed_write);
     if (write.key != finding.key) return PhantomOrigin::kOtherKey;
     return write.outcome == reports::Outcome::kFail || write.WasRefused()
                ? PhantomOrigin::kFailedWrite
@@ -217,7 +219,8 @@ class ViolationList {
   std::vector<CheckEvidence> AnomaliesOf(const RuleResult& result) const {
     const reports::CheckResult& check = *verdict_.CheckOf(result);
     CheckEvidence evidence = *result.Get<CheckEvidence>();
-    if (check.id == ShortName(Rule::kWorkload)) evidence.workload = check.name;
+    if (check.id == ShortName(Rule::kWorkload))
+      evidence.workload_check = check.name;
     if (check.findings.empty()) return {evidence};
     std::vector<const reports::Finding*> by_effort;
     for (const reports::Finding& one : check.findings)
@@ -273,7 +276,8 @@ class ViolationList {
   void Add(Violation violation) {
     std::vector<Violation>& all = verdict_.violations;
     const auto known = absl::c_find_if(all, [&](const Violation& one) {
-      return one.id == violation.id && VariantOf(one) == VariantOf(violation) &&
+      return one.id == violation.id &&
+             DeduplicationKey(one) == DeduplicationKey(violation) &&
              one.Get<Halt>() == nullptr && one.Get<Invariant>() == nullptr;
     });
     if (known != all.end()) {

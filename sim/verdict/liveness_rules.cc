@@ -53,14 +53,15 @@ class LivenessRules {
            Evidence evidence = {}) {
     verdict_->rules.push_back({rule, status, waiver, std::move(evidence)});
   }
-  bool stuck() const { return result_.end == RunEnd::kStuck; }
+  bool stuck() const { return result_.end_reason == RunEnd::kStuck; }
   std::optional<Waiver> StuckWaiver() const {
-    if (!result_.stuck_waived) return std::nullopt;
-    return result_.stuck_waived->waiver;
+    if (!result_.stuck_waiver) return std::nullopt;
+    return result_.stuck_waiver->waiver;
   }
   // The work that alone keeps a stuck cluster from settling.
   bool Blocks(const BackgroundWork& work) const {
-    return stuck() && result_.only_work_left && !result_.still_busy &&
+    return stuck() && result_.only_locks_or_move_left &&
+           !result_.still_making_progress &&
            (work.rule == Rule::kLocksEnd || work.rule == Rule::kMoveEnds);
   }
 
@@ -70,13 +71,16 @@ class LivenessRules {
     if (ops.called == 0 || ops.ok > 0) return;
     // The patient client has shown what the design must answer.
     const auto waived = [](const UnservedRequest& one) { return !!one.waived; };
-    if (facts_.probed && absl::c_all_of(facts_.unserved, waived)) return;
+    if (facts_.all_requests_probed &&
+        absl::c_all_of(facts_.unserved_requests, waived))
+      return;
     Add(Rule::kAnswers, kViolated, StuckWaiver());
   }
 
   void JudgeSurvival() {
-    const auto dead = absl::c_find_if(facts_.unserved, ShowsPermanentOutage);
-    if (dead == facts_.unserved.end()) return;
+    const auto dead =
+        absl::c_find_if(facts_.unserved_requests, ShowsPermanentOutage);
+    if (dead == facts_.unserved_requests.end()) return;
     Add(Rule::kSurvives, kViolated,
         expect_.survives ? std::nullopt : std::optional(Waiver::kScenario),
         *dead);
@@ -87,24 +91,25 @@ class LivenessRules {
       if (result_.converged_after) Add(Rule::kSettles, kHeld);
       return;
     }
-    if (result_.stuck_waived) {
+    if (result_.stuck_waiver) {
       return Add(Rule::kSettles, kViolated, StuckWaiver());
     }
     const auto blocks = [this](const auto& work) { return Blocks(work); };
-    if (absl::c_any_of(facts_.unfinished, blocks)) {
+    if (absl::c_any_of(facts_.unfinished_work, blocks)) {
       return Add(Rule::kSettles, kUntested);
     }
-    if (!result_.still_busy) return Add(Rule::kSettles, kViolated);
+    if (!result_.still_making_progress) return Add(Rule::kSettles, kViolated);
     Add(Rule::kSettles, ExceedsLimit() ? kUntested : kUndecided);
   }
 
   bool ExceedsLimit() const {
     if (!expect_.converges) return false;
     if (!stuck()) return result_.converged_after > *expect_.converges;
-    if (result_.stuck_waived) {
+    if (result_.stuck_waiver) {
       return expect_.survives && verdict_->Find(Rule::kSurvives) == nullptr;
     }
-    return result_.still_busy && result_.waited > *expect_.converges;
+    return result_.still_making_progress &&
+           result_.stuck_wait_time > *expect_.converges;
   }
 
   void JudgeConvergenceTime() {
@@ -125,35 +130,39 @@ class LivenessRules {
   }
 
   void JudgeRequests() {
-    for (std::size_t i = 0; i < facts_.unserved.size(); ++i) {
-      const std::optional<Waived>& waived = facts_.unserved[i].waived;
+    for (std::size_t i = 0; i < facts_.unserved_requests.size(); ++i) {
+      const std::optional<DetailedWaiver>& waived =
+          facts_.unserved_requests[i].waived;
       Add(Rule::kServes, kViolated,
           waived ? std::optional(waived->waiver) : std::nullopt,
-          facts_.unserved[i]);
+          facts_.unserved_requests[i]);
     }
-    if (facts_.unserved.empty()) {
-      Add(Rule::kServes, facts_.probed ? kHeld : kUntested);
+    if (facts_.unserved_requests.empty()) {
+      Add(Rule::kServes, facts_.all_requests_probed ? kHeld : kUntested);
     }
   }
 
   void JudgeNodes() {
     const std::optional<Waiver> waiver =
         expect_.nodes_recover ? std::nullopt : std::optional(Waiver::kScenario);
-    for (std::size_t i = 0; i < facts_.unready.size(); ++i) {
-      Add(facts_.unready[i].late ? Rule::kReadyInTime : Rule::kNodesRecover,
-          kViolated, waiver, facts_.unready[i]);
+    for (std::size_t i = 0; i < facts_.unready_nodes.size(); ++i) {
+      Add(facts_.unready_nodes[i].became_ready_late ? Rule::kReadyInTime
+                                                    : Rule::kNodesRecover,
+          kViolated, waiver, facts_.unready_nodes[i]);
     }
-    if (facts_.unready.empty() && facts_.nodes_checked > 0) {
+    if (facts_.unready_nodes.empty() && facts_.nodes_checked > 0) {
       Add(Rule::kNodesRecover, kHeld);
     }
   }
 
   void JudgeNodeLoss() {
     const NodeLossFacts& loss = facts_.node_loss;
-    if (loss.required.empty()) return;
+    if (loss.nodes_to_tolerate.empty()) return;
     if (!loss.unserved) {
       return Add(Rule::kNodeLoss,
-                 loss.tolerated == loss.required.size() ? kHeld : kUntested);
+                 loss.tolerated_count == loss.nodes_to_tolerate.size()
+                     ? kHeld
+                     : kUntested);
     }
     // A node whose data is gone need not rejoin.
     const bool damaged =
@@ -172,12 +181,14 @@ class LivenessRules {
         facts_.served_without_faults.has_value() ||
         absl::c_any_of(result_.ledger.entries(),
                        [](const LedgerEntry& entry) { return entry.fired; });
-    if (outage.stuck() || !outage.remains_without.empty())
+    if (outage.stuck() || !outage.ruled_out_faults.empty())
       return Rule::kAvailable;
-    if (outage.slow) return outage.open ? Rule::kMetastable : Rule::kAvailable;
-    if (outage.fair && !outage.waiver) return Rule::kMetastable;
+    if (outage.only_poor_performance)
+      return outage.lasted_to_end ? Rule::kMetastable : Rule::kAvailable;
+    if (outage.fair_rerun && !outage.waiver) return Rule::kMetastable;
     if (outage.kind != Outage::Kind::kDown) return Rule::kMetastable;
-    if (outage.open && (disturbed || outage.waiver)) return Rule::kMetastable;
+    if (outage.lasted_to_end && (disturbed || outage.waiver))
+      return Rule::kMetastable;
     return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
                                                   : Rule::kAvailable;
   }
@@ -188,8 +199,8 @@ class LivenessRules {
     for (const Outage& outage : facts_.outages) {
       if (RuleOf(outage) != rule) continue;
       any |= !outage.waiver;
-      if (outage.slow) {
-        const bool shown = outage.fair->result == FairRerun::kServed;
+      if (outage.only_poor_performance) {
+        const bool shown = outage.fair_rerun->result == FairRerun::kServed;
         Add(rule, shown ? kHeld : kUntested, {}, outage);
       } else if (outage.waiver || outage.kind != Outage::Kind::kDown ||
                  facts_.served_without_faults.value_or(true)) {
@@ -205,28 +216,30 @@ class LivenessRules {
 
   bool StaysStuck() const {
     return absl::c_any_of(facts_.outages, [](const Outage& outage) {
-      return outage.stuck() && outage.open;
+      return outage.stuck() && outage.lasted_to_end;
     });
   }
 
   void JudgeOutages() {
     bool broken = AddOutages(Rule::kMetastable);
     const auto fired = [](const LedgerEntry& entry) { return entry.fired; };
-    if (verdict_->Find(Rule::kMetastable) == nullptr && facts_.probed &&
-        facts_.unserved.empty() && facts_.unready.empty() && !StaysStuck() &&
+    if (verdict_->Find(Rule::kMetastable) == nullptr &&
+        facts_.all_requests_probed && facts_.unserved_requests.empty() &&
+        facts_.unready_nodes.empty() && !StaysStuck() &&
         absl::c_any_of(result_.ledger.entries(), fired)) {
       Add(Rule::kMetastable, facts_.rate_measured ? kHeld : kUntested);
     }
     broken |= AddOutages(Rule::kRecoversInTime);
     if (AddOutages(Rule::kAvailable) || broken) return;
-    const bool tested = facts_.longest_required >= facts_.recovery_time &&
-                        facts_.longest_required > 0;
+    const bool tested =
+        facts_.longest_required_service >= facts_.recovery_time &&
+        facts_.longest_required_service > 0;
     Add(Rule::kAvailable, tested ? kHeld : kUntested);
   }
 
   std::optional<Waiver> WaiverOf(const Halt& halt) const {
-    if (halt.faulted || halt.remains_without_faults) return std::nullopt;
-    if (halt.diverged && (verdict_->allowed & kDur) != 0) {
+    if (halt.crashed || halt.remains_without_faults) return std::nullopt;
+    if (halt.data_diverged && (verdict_->waived_guarantees & kDur) != 0) {
       return Waiver::kBeyondDesign;
     }
     if (halt.disk_was_full ||
@@ -249,14 +262,15 @@ class LivenessRules {
 
   // Why no background work need end.
   std::optional<Waiver> WorkWaiver() const {
-    if (result_.stuck_waived) return StuckWaiver();
-    const auto dead = absl::c_find_if(facts_.unserved, ShowsPermanentOutage);
-    if (dead == facts_.unserved.end()) return std::nullopt;
+    if (result_.stuck_waiver) return StuckWaiver();
+    const auto dead =
+        absl::c_find_if(facts_.unserved_requests, ShowsPermanentOutage);
+    if (dead == facts_.unserved_requests.end()) return std::nullopt;
     return dead->waived->waiver;
   }
 
   void JudgeWork() {
-    for (const BackgroundWork& work : facts_.unfinished) {
+    for (const BackgroundWork& work : facts_.unfinished_work) {
       const std::optional<Waiver> waiver =
           work.waiver ? work.waiver : WorkWaiver();
       // In a stuck cluster, other work is unfinished because it is stuck.
@@ -296,7 +310,7 @@ class LivenessRules {
 
 bool ShowsPermanentOutage(const UnservedRequest& unserved) {
   return unserved.waived && !unserved.under_faults &&
-         (unserved.stream.request == Request::kPut ||
+         (unserved.stream.request == RequestKind::kPut ||
           unserved.waived->waiver == Waiver::kSilentLoss);
 }
 

@@ -38,8 +38,8 @@ Successors SuccessorsOf(const History& history) {
 // Returns the final version of each key, the version that it replaced, and so
 // on, as far back as is known. The chain of a key is complete if it contains
 // kInitialTag.
-std::set<KeyVersion> KeptVersions(const Scenario& scenario,
-                                  const RunResult& result) {
+std::set<KeyVersion> SurvivingVersions(const Scenario& scenario,
+                                       const RunResult& result) {
   // At isolation levels other than "read committed", a write can replace only
   // the version that its transaction read. So the replaced version is known
   // even if the outcome of the transaction is unknown.
@@ -53,7 +53,7 @@ std::set<KeyVersion> KeptVersions(const Scenario& scenario,
       if (!access.writes) continue;
       previous[{access.key, txn.op_id}] =
           ok || access.replaced != reports::kInitialTag ? access.replaced
-                                                        : access.seen;
+                                                        : access.observed_tag;
     }
   }
   std::set<KeyVersion> kept;
@@ -79,7 +79,7 @@ struct TxnLosses {
 
 TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
   const Successors successors = SuccessorsOf(result.history);
-  const std::set<KeyVersion> kept = KeptVersions(scenario, result);
+  const std::set<KeyVersion> kept = SurvivingVersions(scenario, result);
   std::vector<TxnWrite> open;
   std::size_t writes = 0;  // counts those that are not provably kept
   for (const auto& [version, txns] : successors) {
@@ -114,11 +114,11 @@ TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
   return losses;
 }
 
-reports::Finding LostFinding(const History& history, const Transaction& txn,
-                             reports::KeyId key) {
+reports::Finding LostTxnFinding(const History& history, const Transaction& txn,
+                                reports::KeyId key) {
   reports::Finding finding{
-      .kind = "lost-ack", .key = key, .calls = {txn.op_id}};
-  reports::Complete(history, &finding);
+      .kind = "lost-ack", .key = key, .proof_op_ids = {txn.op_id}};
+  reports::CompleteFinding(history, &finding);
   finding.at_ns = txn.return_ns;
   finding.explanation = {
       absl::StrCat("client ", txn.client, "'s transaction wrote ",
@@ -140,7 +140,7 @@ std::string FaultText(const LedgerEntry& entry) {
 
 bool DestroysStoredData(const LedgerEntry& entry) {
   const FaultKind kind = entry.fault.kind;
-  if (InfoOf(kind).breaks == FaultClass::kPowerLoss) {
+  if (InfoOf(kind).fault_class == FaultClass::kPowerLoss) {
     return entry.effect.lost_on_disk > 0;
   }
   if (kind == FaultKind::kIgnoredSync) return entry.effect.silent_losses > 0;
@@ -174,7 +174,7 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
     check.violations += lost.size();
     if (!lost.empty()) {
       const auto& [txn, key] = lost.begin()->second;
-      check.findings.push_back(LostFinding(history, *txn, key));
+      check.findings.push_back(LostTxnFinding(history, *txn, key));
     }
     if (check.violations > 0) {
       check.status = CheckStatus::kViolated;
@@ -186,7 +186,7 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
           "the final state does not show which transactions it contains";
     } else if (!result.txn_versions.empty() || check.holds()) {
       check.status = CheckStatus::kHolds;
-      if (!unknown) check.verified += acknowledged;
+      if (!unknown) check.verified_writes += acknowledged;
       check.summary = reports::VerifiedText(check);
     }
   }

@@ -142,10 +142,10 @@ std::optional<LostWriteInfo> LostWriteInfoOf(const reports::History& history,
 std::optional<LostWriteInfo> LostWriteInfoOf(const reports::History& history,
                                              const reports::Finding& finding) {
   if (finding.kind != "lost-ack") return {};
-  if (finding.victim_op != reports::kNoOp)
-    return LostWriteInfoOf(history, finding.victim_op, finding.proof_op);
+  if (finding.missed_write != reports::kNoOp)
+    return LostWriteInfoOf(history, finding.missed_write, finding.proof_op);
   for (const reports::Transaction& txn : history.transactions()) {
-    if (absl::c_linear_search(finding.calls, txn.op_id))
+    if (absl::c_linear_search(finding.proof_op_ids, txn.op_id))
       return LostWriteInfo{txn.op_id, OpKind::kPut, txn.call_ns, txn.return_ns,
                            txn.return_seq};
   }
@@ -158,9 +158,11 @@ class DiskValuesAtStop {
   explicit DiskValuesAtStop(const DiskAtStop* disk) : disk_(disk) {}
 
   const DiskAtStop& disk() const { return *disk_; }
-  const Values& after() { return Cached(disk_->after, &after_); }
+  const Values& after() { return Cached(disk_->image_after_stop, &after_); }
   const Values& before() {
-    return disk_->before ? Cached(*disk_->before, &before_) : after();
+    return disk_->image_before_stop
+               ? Cached(*disk_->image_before_stop, &before_)
+               : after();
   }
 
   LostValue Describe(Fate fate, const LostWriteInfo& victim,
@@ -175,13 +177,13 @@ class DiskValuesAtStop {
   // to which the server wrote it first, which is usually its log; may be null.
   std::optional<LostValue> Dropped(const LostWriteInfo& victim,
                                    const std::string* first_file) {
-    if (!disk_->before) return {};
+    if (!disk_->image_before_stop) return {};
     std::vector<LostValue> copies;
     const auto [first, end] = before().equal_range(victim.tag);
     for (auto it = first; it != end; ++it) {
       const Location& place = it->second;
       const bool unsynced =
-          absl::c_linear_search(disk_->lost_writes, place.file);
+          absl::c_linear_search(disk_->files_with_lost_writes, place.file);
       if (unsynced ? !HasGapUpTo(victim.tag, place)
                    : after().contains(victim.tag)) {
         return {};
@@ -267,7 +269,7 @@ class ValueTracer {
     }
     const bool all_stopped = stops.size() >= servers_;
     if (value) {
-      value->everywhere =
+      value->on_all_servers =
           all_stopped && absl::c_none_of(stops, [&](const auto& other) {
             return other.first != value->node &&
                    other.second.back()->after().contains(victim.tag);
@@ -277,14 +279,15 @@ class ValueTracer {
     if (!all_stopped) return {};
     value = Kept(victim, stops);
     if (!value) value = Absent(victim, stops);
-    return value && value->at < victim.overwritten ? value : std::nullopt;
+    return value && value->node_stopped_at < victim.overwritten ? value
+                                                                : std::nullopt;
   }
 
  private:
   using StopsByNode = std::map<NodeId, std::vector<DiskValuesAtStop*>>;
 
   const std::string* FirstFile(const DiskValuesAtStop& stop, Tag tag) const {
-    return stored_.FirstFile(stop.disk().node, tag, stop.disk().at);
+    return stored_.FirstFileWithValue(stop.disk().node, tag, stop.disk().at);
   }
 
   // Any of the restarts may have lost the value, so an unusual position at one
@@ -316,11 +319,11 @@ class ValueTracer {
   }
 
   void AddDeletion(LostValue* value) const {
-    const std::string* const first =
-        stored_.FirstFile(value->node, value->write, value->at);
+    const std::string* const first = stored_.FirstFileWithValue(
+        value->node, value->write, value->node_stopped_at);
     if (first == nullptr || *first != value->file) return;
-    value->file_deleted =
-        stored_.RemovalOfFirstFile(value->node, value->write, value->at);
+    value->file_deleted_at = stored_.RemovalOfFirstFile(
+        value->node, value->write, value->node_stopped_at);
   }
 
   std::optional<LostValue> AbsentFromNode(
@@ -398,15 +401,16 @@ std::string LostValue::Text() const {
       kFateTexts[std::size_t(fate)], {{"VALUE", reports::VersionText(write)},
                                       {"OFFSET", absl::StrCat(offset)},
                                       {"FILE", file}});
-  if (file_deleted) {
+  if (file_deleted_at) {
     absl::StrAppend(&text, ". The server deleted ", file, " at ",
-                    reports::TimestampText(*file_deleted));
+                    reports::TimestampText(*file_deleted_at));
   }
   if (!other_files.empty()) {
     absl::StrAppend(&text, ". The crash also dropped the value from ",
                     absl::StrJoin(other_files, " and "));
   }
-  if (!everywhere) text += ". Another server kept running, or kept its copy";
+  if (!on_all_servers)
+    text += ". Another server kept running, or kept its copy";
   return text;
 }
 
@@ -432,8 +436,8 @@ std::vector<LostValue> TraceLostValues(
     if (auto value = tracer.Trace(victim)) values.push_back(*std::move(value));
   }
   std::ranges::stable_sort(values, {}, [](const LostValue& value) {
-    return std::tuple(value.fate, !value.everywhere, value.other_files.size(),
-                      value.kind != OpKind::kPut);
+    return std::tuple(value.fate, !value.on_all_servers,
+                      value.other_files.size(), value.kind != OpKind::kPut);
   });
   // One bug gives the values of one crash different fates: a buffer holds the
   // newest ones, and recovery ignores those behind a gap. So a further fate
@@ -445,8 +449,8 @@ std::vector<LostValue> TraceLostValues(
     const auto is_known = [&](Slice file) {
       return known.contains(CauseIn(value, file));
     };
-    const bool first = crashes.insert(value.at).second;
-    if ((first || value.dropped()) && !is_known(value.file) &&
+    const bool first = crashes.insert(value.node_stopped_at).second;
+    if ((first || value.dropped_by_crash()) && !is_known(value.file) &&
         absl::c_none_of(value.other_files, is_known)) {
       known.insert(CauseIn(value, value.file));
       examples.push_back(std::move(value));

@@ -37,21 +37,21 @@ struct LostValue {
   reports::Tag write = 0;
   reports::OpKind kind = reports::OpKind::kPut;
   // All times are since the load began.
-  Nanos called = 0;
-  Nanos acknowledged = 0;
-  Nanos missed = kNever;  // when a read showed the loss
-  Nanos at = 0;           // when `node` stopped
+  Nanos called_at = 0;
+  Nanos acknowledged_at = 0;
+  Nanos detected_at = kNever;  // when a read showed the loss
+  Nanos node_stopped_at = 0;   // when `node` stopped
   NodeId node;
   std::string file{};
   std::uint64_t offset = 0;  // of the value in `file`
   // When the server deleted `file`, if that is why the value was gone.
-  std::optional<Nanos> file_deleted{};
+  std::optional<Nanos> file_deleted_at{};
   // The other files from which the crash dropped a copy.
   std::vector<std::string> other_files{};
   // False if another server kept running, or still had the value on its disk.
-  bool everywhere = true;
+  bool on_all_servers = true;
 
-  bool dropped() const { return fate <= Fate::kUnsyncedName; }
+  bool dropped_by_crash() const { return fate <= Fate::kUnsyncedName; }
   // For a report: "v17 was at byte 80 of /wal/3.log. The crash dropped ...".
   std::string Text() const;
 };

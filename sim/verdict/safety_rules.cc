@@ -86,7 +86,8 @@ std::optional<Nanos> StalenessBound(const Scenario& scenario,
 // The guarantees about the order of one client's operations that must hold.
 // Reads of the level `session` guarantee two of them, as long as no committed
 // log entry can be lost or undone.
-SessionGuarantees SessionsOf(const Scenario& scenario, std::uint8_t allowed) {
+SessionGuarantees SessionGuaranteesOf(const Scenario& scenario,
+                                      std::uint8_t allowed) {
   SessionGuarantees sessions = scenario.expect.sessions;
   const WorkloadSpec& workload = scenario.workload;
   const WriteLevelSpec& write = workload.levels.write;
@@ -206,25 +207,27 @@ class SafetyRules {
         verdict_(*verdict) {}
 
   void Judge() {
-    verdict_.allowed = WaivedGuarantees(scenario_, result_);
-    verdict_.always_allowed = SystemOf(scenario_).MayViolate(scenario_, {});
+    verdict_.waived_guarantees = WaivedGuarantees(scenario_, result_);
+    verdict_.always_waived_guarantees =
+        SystemOf(scenario_).MayViolate(scenario_, {});
     RunCheckers();
     JudgeDefects();
     JudgeSanitizers();
     JudgeOracles();
     JudgeInvariants();
     JudgeChecks();
-    inspector_.Complete(scenario_, result_, &verdict_);
+    inspector_.CompleteVerdict(scenario_, result_, &verdict_);
   }
 
  private:
   void RunCheckers() {
     std::vector<CheckResult>& checks = verdict_.checks;
     checks = reports::CheckHistory(
-        result_.history, RequiredChecks(scenario_, result_, verdict_.allowed));
-    MarkSessionChecksGuaranteed(SessionsOf(scenario_, verdict_.allowed),
-                                &checks);
-    const auto level = TxnLevelOf(scenario_, verdict_.allowed);
+        result_.history,
+        RequiredChecks(scenario_, result_, verdict_.waived_guarantees));
+    MarkSessionChecksGuaranteed(
+        SessionGuaranteesOf(scenario_, verdict_.waived_guarantees), &checks);
+    const auto level = TxnLevelOf(scenario_, verdict_.waived_guarantees);
     reports::AddTransactionChecks(result_.history, level, &checks);
     inspector_.AddChecks(scenario_, result_,
                          level == reports::TxnLevel::kStrict, &checks);
@@ -233,15 +236,16 @@ class SafetyRules {
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();
     NoteUnsettled();
-    if (verdict_.stopped) return;
+    if (verdict_.stopped_early) return;
     JudgeHaltedReplicas(scenario_.expect, result_, &checks);
-    verdict_.without_data = MarkUntested(scenario_.expect, result_, &checks);
+    verdict_.rules_without_data =
+        MarkUntested(scenario_.expect, result_, &checks);
   }
 
   // Says why replicas may differ although the design guarantees convergence.
   void NoteUnsettled() {
     if (result_.history.final_state().at_rest ||
-        (verdict_.allowed & kConv) != 0)
+        (verdict_.waived_guarantees & kConv) != 0)
       return;
     for (CheckResult& check : verdict_.checks) {
       if (check.id == "convergence" && check.status == CheckStatus::kViolated) {
@@ -256,7 +260,7 @@ class SafetyRules {
   void JudgeUnexplained() {
     const ExpectSpec& expect = scenario_.expect;
     if (expect.violation) return;
-    const std::uint8_t always = verdict_.always_allowed;
+    const std::uint8_t always = verdict_.always_waived_guarantees;
     verdict_.waived_from = WaivedFrom(scenario_, result_);
     const bool by_design = (always & (kLin | kDur)) != 0;
     Coverage coverage = CoverageOf(result_.history, !by_design);
@@ -279,8 +283,9 @@ class SafetyRules {
   // Checks transactions, scans, sessions and phantoms before `until`.
   void JudgeBefore(Nanos until, std::uint8_t always) {
     const reports::History& all = result_.history;
-    const SessionGuarantees sessions = SessionsOf(scenario_, always);
-    const bool waived = sessions != SessionsOf(scenario_, verdict_.allowed);
+    const SessionGuarantees sessions = SessionGuaranteesOf(scenario_, always);
+    const bool waived =
+        sessions != SessionGuaranteesOf(scenario_, verdict_.waived_guarantees);
     const bool plain = all.transactions().empty() && all.scans().empty();
     const bool phantoms_waived =
         absl::c_any_of(verdict_.checks, [](const CheckResult& check) {
@@ -333,9 +338,12 @@ class SafetyRules {
   }
 
   void JudgeDefects() {
-    if (result_.defects.empty() && !HasDowngradedReads(result_.history)) return;
+    if (result_.calls_from_down_nodes.empty() &&
+        !HasDowngradedReads(result_.history))
+      return;
     RuleResult result{Rule::kNoDefect, RuleStatus::kViolated};
-    if (!result_.defects.empty()) result.evidence = Defect{result_.defects[0]};
+    if (!result_.calls_from_down_nodes.empty())
+      result.evidence = Defect{result_.calls_from_down_nodes[0]};
     verdict_.rules.push_back(std::move(result));
   }
 
@@ -356,26 +364,27 @@ class SafetyRules {
           {*rule, RuleStatus::kViolated, {}, result_.findings[i]});
     }
     for (std::size_t i = 0; i < kRuleCount; ++i) {
-      const OracleUse& use = result_.oracle_uses[i];
-      if ((!use.checked && !use.off) || verdict_.Find(Rule(i))) continue;
+      const RuleCheckStatus& use = result_.oracle_uses[i];
+      if ((!use.checked && !use.waiver) || verdict_.Find(Rule(i))) continue;
       verdict_.rules.push_back(
-          {Rule(i), use.off ? RuleStatus::kUntested : RuleStatus::kHeld,
-           use.off});
+          {Rule(i), use.waiver ? RuleStatus::kUntested : RuleStatus::kHeld,
+           use.waiver});
     }
   }
 
   void JudgeInvariants() {
     for (const Invariant& one : result_.invariants) {
-      const RuleStatus status = one.failure    ? RuleStatus::kViolated
-                                : one.held > 0 ? RuleStatus::kHeld
-                                               : RuleStatus::kUntested;
+      const RuleStatus status = one.failure          ? RuleStatus::kViolated
+                                : one.times_held > 0 ? RuleStatus::kHeld
+                                                     : RuleStatus::kUntested;
       verdict_.rules.push_back({one.rule, status, {}, one});
     }
   }
 
   // Why a check is not guaranteed. `hazard`: the bit that stands for it.
   Waiver WaiverOf(std::uint8_t guarantee) const {
-    if ((verdict_.allowed & ~verdict_.always_allowed & guarantee) != 0) {
+    if ((verdict_.waived_guarantees & ~verdict_.always_waived_guarantees &
+         guarantee) != 0) {
       const auto silent = [this](const LedgerEntry& entry) {
         return EffectiveKind(entry) &&
                inspector_.MayViolateAfter(scenario_, result_, entry) ==
@@ -385,7 +394,8 @@ class SafetyRules {
                  ? Waiver::kSilentLoss
                  : Waiver::kBeyondDesign;
     }
-    return (verdict_.allowed & guarantee) != 0 || !scenario_.expect.consistency
+    return (verdict_.waived_guarantees & guarantee) != 0 ||
+                   !scenario_.expect.consistency
                ? Waiver::kWeakDesign
                : Waiver::kScenario;
   }

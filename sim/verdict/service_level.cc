@@ -14,7 +14,7 @@ namespace {
 using WorstLag = ServiceLevel::WorstLag;
 using ExcludedCalls = ServiceLevel::ExcludedCalls;
 
-void Add(Rule rule, bool held, Verdict* verdict) {
+void AddRuleResult(Rule rule, bool held, Verdict* verdict) {
   verdict->rules.push_back(
       {rule, held ? RuleStatus::kHeld : RuleStatus::kViolated});
 }
@@ -45,7 +45,7 @@ std::vector<reports::Interval> WithCallsInFlight(
     const reports::ServiceAvailability& service) {
   Nanos previous_end = 0;
   for (reports::Interval& fault : faults) {
-    if (fault.from_ns < service.asked().to_ns) {
+    if (fault.from_ns < service.load_interval().to_ns) {
       fault.from_ns =
           std::max(fault.from_ns - service.outage_threshold(), previous_end);
     }
@@ -58,13 +58,13 @@ std::vector<reports::Interval> WithCallsInFlight(
 std::optional<reports::ServiceAvailability::Window> FaultFreeAvailability(
     const reports::ServiceAvailability& service,
     const std::vector<reports::Interval>& faults) {
-  const reports::Interval& load = service.asked();
+  const reports::Interval& load = service.load_interval();
   unsigned __int128 served = 0;
   std::uint64_t judged = 0;
   for (reports::Interval time : FaultFreeIntervals(faults, load.to_ns)) {
     time.from_ns = std::max(time.from_ns, load.from_ns);
     if (time.length() <= 0) continue;
-    const auto share = service.Available(time, /*by_client=*/false);
+    const auto share = service.AvailabilityPpm(time, /*by_client=*/false);
     if (!share) continue;
     served +=
         static_cast<unsigned __int128>(*share) * std::uint64_t(time.length());
@@ -78,20 +78,22 @@ std::optional<reports::ServiceAvailability::Window> FaultFreeAvailability(
 Worst FindWorstAvailability(const Streams& streams,
                             const AvailabilitySpec& spec,
                             const RunResult& result) {
-  const auto faults = spec.outside_faults ? reports::FaultTimes(result.history)
-                                          : std::vector<reports::Interval>{};
+  const auto faults = spec.outside_faults
+                          ? reports::FaultIntervals(result.history)
+                          : std::vector<reports::Interval>{};
   // After a fault, a single client may still wait for its timeout.
   const bool by_client = !spec.outside_faults;
   Worst worst;
   for (const reports::StreamAvailability& stream : streams.all()) {
     const auto without = WithCallsInFlight(faults, stream.service);
-    const auto window = !spec.window && spec.outside_faults
-                            ? FaultFreeAvailability(stream.service, without)
-                            : stream.service.Worst(spec.window.value_or(kNever),
-                                                   without, by_client);
+    const auto window =
+        !spec.window && spec.outside_faults
+            ? FaultFreeAvailability(stream.service, without)
+            : stream.service.WorstWindow(spec.window.value_or(kNever), without,
+                                         by_client);
     if (!window) continue;
     if (worst.stream != nullptr &&
-        window->available >= worst.window.available) {
+        window->availability_ppm >= worst.window.availability_ppm) {
       continue;
     }
     worst = {*window, &stream};
@@ -106,11 +108,13 @@ void JudgeAvailability(const AvailabilitySpec& spec, const RunResult& result,
     return AddUnmeasured(Rule::kExpectAvailability,
                          WhyNoWindow(spec.outside_faults, result), verdict);
   }
-  verdict->service_level.window = worst.window;
-  verdict->service_level.stream =
+  verdict->service_level.worst_window = worst.window;
+  verdict->service_level.worst_stream =
       std::size_t(worst.stream - streams.all().data());
-  Add(Rule::kExpectAvailability,
-      worst.window.available >= static_cast<std::uint32_t>(*spec.min), verdict);
+  AddRuleResult(
+      Rule::kExpectAvailability,
+      worst.window.availability_ppm >= static_cast<std::uint32_t>(*spec.min),
+      verdict);
 }
 
 void JudgeOutage(bool reads, Nanos limit, const RunResult& result,
@@ -122,12 +126,13 @@ void JudgeOutage(bool reads, Nanos limit, const RunResult& result,
     return AddUnmeasured(rule, UnmeasuredReason::kNoRequests, verdict);
   ServiceLevel& level = verdict->service_level;
   (reads ? level.read_outage : level.write_outage) = *longest;
-  if (longest->time.length() > limit) return Add(rule, false, verdict);
+  if (longest->time.length() > limit)
+    return AddRuleResult(rule, false, verdict);
   if (longest->ongoing)
     return AddUnmeasured(rule, UnmeasuredReason::kOutageOngoing, verdict);
-  if (longest->blocked > limit)
+  if (longest->longest_blocked_time > limit)
     return AddUnmeasured(rule, UnmeasuredReason::kClientsBlocked, verdict);
-  Add(rule, true, verdict);
+  AddRuleResult(rule, true, verdict);
 }
 
 // The times of the calls of the load, by client. They end with the load at the
@@ -162,8 +167,8 @@ reports::Interval TimeOfCalls(const RunResult& result) {
 }
 
 // How much of `time` lies in `parts`, which are sorted and disjoint.
-Nanos TimeIn(const std::vector<reports::Interval>& parts,
-             const reports::Interval& time) {
+Nanos OverlapDuration(const std::vector<reports::Interval>& parts,
+                      const reports::Interval& time) {
   Nanos sum = 0;
   auto part = absl::c_partition_point(
       parts, [&](const auto& p) { return p.to_ns <= time.from_ns; });
@@ -175,27 +180,28 @@ Nanos TimeIn(const std::vector<reports::Interval>& parts,
 }
 
 ExcludedCalls SlowCallsAtFaults(Nanos limit, const RunResult& result) {
-  const auto faults = reports::FaultTimes(result.history);
+  const auto faults = reports::FaultIntervals(result.history);
   const auto judged = FaultFreeIntervals(faults, result.load_ended);
   ExcludedCalls excluded_calls;
   Nanos waited = 0;
   Nanos all = 0;
   for (auto& [client, calls] : CallsByClient(result)) {
     std::ranges::sort(calls, {}, &reports::Interval::from_ns);
-    all += TimeIn(judged, {0, result.load_ended});
+    all += OverlapDuration(judged, {0, result.load_ended});
     Nanos counted_to = 0;  // the calls of one client may overlap
     for (const reports::Interval& call : calls) {
-      if (!reports::OverlapsAny(faults, call) || TimeIn(judged, call) <= limit)
+      if (!reports::OverlapsAny(faults, call) ||
+          OverlapDuration(judged, call) <= limit)
         continue;
       ++excluded_calls.calls;
       excluded_calls.longest = std::max(excluded_calls.longest, call.length());
       if (call.to_ns <= counted_to) continue;
-      waited +=
-          TimeIn(judged, {std::max(call.from_ns, counted_to), call.to_ns});
+      waited += OverlapDuration(
+          judged, {std::max(call.from_ns, counted_to), call.to_ns});
       counted_to = call.to_ns;
     }
   }
-  excluded_calls.most_of_the_time = 2 * waited > all;
+  excluded_calls.dominates_wait_time = 2 * waited > all;
   return excluded_calls;
 }
 
@@ -207,16 +213,16 @@ bool FaultsHideCallsOf(Nanos limit, const RunResult& result) {
   const auto fits = [&](const reports::Interval& time) {
     return time.to_ns - std::max(time.from_ns, first_call) > limit;
   };
-  return absl::c_none_of(
-             FaultFreeIntervals(reports::FaultTimes(result.history), load.to),
-             fits) &&
+  return absl::c_none_of(FaultFreeIntervals(
+                             reports::FaultIntervals(result.history), load.to),
+                         fits) &&
          reports::MeasureLatency(result.history, /*outside_faults=*/false, load)
                  .max() > limit;
 }
 
 // The first figure that exceeds its limit.
-std::optional<Nanos> FigureAboveLimit(const reports::Latency& latency,
-                                      const LatencySpec& spec) {
+std::optional<Nanos> LatencyAboveLimit(const reports::Latency& latency,
+                                       const LatencySpec& spec) {
   for (const auto& [measured, limit] :
        {std::pair(latency.Quantile(500'000), spec.p50),
         std::pair(latency.Quantile(990'000), spec.p99),
@@ -239,15 +245,15 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
   ServiceLevel& level = verdict->service_level;
   level.p50 = latency.Quantile(500'000);
   level.p99 = latency.Quantile(990'000);
-  level.max = latency.max();
-  level.missed = FigureAboveLimit(latency, spec);
+  level.max_latency = latency.max();
+  level.latency_above_limit = LatencyAboveLimit(latency, spec);
   const reports::Latency upper_bound = reports::MeasureLatency(
       result.history, spec.outside_faults, load, scenario.workload.timeout);
-  if (!level.missed && FigureAboveLimit(upper_bound, spec)) {
+  if (!level.latency_above_limit && LatencyAboveLimit(upper_bound, spec)) {
     return AddUnmeasured(kRule, UnmeasuredReason::kClientsGaveUp, verdict);
   }
-  if (level.missed || !spec.outside_faults)
-    return Add(kRule, !level.missed, verdict);
+  if (level.latency_above_limit || !spec.outside_faults)
+    return AddRuleResult(kRule, !level.latency_above_limit, verdict);
   // The calls that touch no fault were fast enough. The others may make that
   // meaningless.
   const Nanos limit = *std::max({spec.p50, spec.p99, spec.max});
@@ -259,17 +265,17 @@ void JudgeLatency(const Scenario& scenario, const RunResult& result,
       std::min({spec.p50.value_or(limit), spec.p99.value_or(limit),
                 spec.max.value_or(limit)}),
       result);
-  if (level.excluded_calls.most_of_the_time) {
+  if (level.excluded_calls.dominates_wait_time) {
     return AddUnmeasured(kRule, UnmeasuredReason::kMostlyWaiting, verdict);
   }
-  Add(kRule, true, verdict);
+  AddRuleResult(kRule, true, verdict);
 }
 
 // The load ends early if all planned operations have returned.
 Nanos EndOfCalls(const WorkloadSpec& workload, const RunResult& result) {
   const std::uint64_t planned =
       workload.operations.value_or(workload.script.size());
-  const bool all = planned > 0 && CountLoad(result).asked() >= planned;
+  const bool all = planned > 0 && CountLoad(result).called() >= planned;
   return all ? TimeOfCalls(result).to_ns : result.load_ended;
 }
 
@@ -330,7 +336,7 @@ void JudgeUnseenFaults(const Scenario& scenario, const RunResult& result,
     return entry.verdict() == FaultVerdict::kEffective && (early || late);
   });
   if (unseen == faults.end()) return;
-  verdict->service_level.calls = {start, end};
+  verdict->service_level.call_interval = {start, end};
   verdict->rules.push_back(
       {Rule::kFaultsAreSeen, RuleStatus::kUndecided, {}, *unseen});
 }
@@ -351,8 +357,9 @@ void JudgeThroughput(const Scenario& scenario, const RunResult& result,
                          WhyNoWindow(spec.outside_faults, result), verdict);
   }
   verdict->service_level.throughput = *worst;
-  verdict->service_level.until_first_client = full < end;
-  Add(Rule::kExpectThroughput, worst->per_second >= *spec.min, verdict);
+  verdict->service_level.until_first_client_done = full < end;
+  AddRuleResult(Rule::kExpectThroughput, worst->per_second >= *spec.min,
+                verdict);
 }
 
 // A spell is a period in which a replica's lag exceeds the limit. The replica
@@ -366,12 +373,13 @@ std::vector<LagPeriod> MergeLagPeriods(const std::vector<LagPeriod>& periods) {
     // at the spells before it.
     for (std::size_t i = joined.size(); i-- > 0;) {
       const LagPeriod& earlier = joined[i];
-      const Nanos gap = next.first - earlier.last;
-      if (gap >= std::min(kSecond, next.last - next.first)) break;
-      if (gap >= earlier.last - earlier.first) continue;
-      next.first = earlier.first;
+      const Nanos gap = next.first_sample_at - earlier.last_sample_at;
+      if (gap >= std::min(kSecond, next.last_sample_at - next.first_sample_at))
+        break;
+      if (gap >= earlier.last_sample_at - earlier.first_sample_at) continue;
+      next.first_sample_at = earlier.first_sample_at;
       for (; joined.size() > i; joined.pop_back()) {
-        next.greatest = std::max(next.greatest, joined.back().greatest);
+        next.max_lag = std::max(next.max_lag, joined.back().max_lag);
       }
     }
     joined.push_back(next);
@@ -386,13 +394,15 @@ WorstLag FindWorstLag(const RunResult& result,
     for (const LagPeriod& spell : MergeLagPeriods(curve.lag_periods)) {
       for (const reports::Interval& time : judged) {
         // Add 1, because a spell includes the time of its last sample.
-        const reports::Interval both{std::max(spell.first, time.from_ns),
-                                     std::min(spell.last + 1, time.to_ns)};
+        const reports::Interval both{
+            std::max(spell.first_sample_at, time.from_ns),
+            std::min(spell.last_sample_at + 1, time.to_ns)};
         if (both.length() <= longest.time.length()) continue;
         const auto begins_inside = [&](const LagPeriod& part) {
-          return both.from_ns < part.first && part.first < both.to_ns;
+          return both.from_ns < part.first_sample_at &&
+                 part.first_sample_at < both.to_ns;
         };
-        longest = {curve.node, both, spell.greatest,
+        longest = {curve.node, both, spell.max_lag,
                    absl::c_any_of(curve.lag_periods, begins_inside)};
       }
     }
@@ -407,9 +417,11 @@ std::optional<WorstLag> InterruptedLagPeriod(
     Nanos catch_up) {
   for (const NodeCurve& curve : result.curves.nodes) {
     for (const LagPeriod& spell : MergeLagPeriods(curve.lag_periods)) {
-      const Nanos sum = TimeIn(judged, {spell.first, spell.last + 1});
+      const Nanos sum = OverlapDuration(
+          judged, {spell.first_sample_at, spell.last_sample_at + 1});
       if (sum > catch_up)
-        return WorstLag{curve.node, {spell.first, spell.first + sum}};
+        return WorstLag{curve.node,
+                        {spell.first_sample_at, spell.first_sample_at + sum}};
     }
   }
   return std::nullopt;
@@ -429,15 +441,15 @@ void JudgeLag(const LagSpec& spec, const RunResult& result,
   WorstLag& worst_lag = verdict->service_level.worst_lag;
   worst_lag = FindWorstLag(result, judged);
   if (worst_lag.time.length() > spec.catch_up)
-    return Add(kRule, false, verdict);
+    return AddRuleResult(kRule, false, verdict);
   if (worst_lag.time.length() == 0 && CountLoad(result).writes.ok == 0) {
     return AddUnmeasured(kRule, UnmeasuredReason::kNothingWritten, verdict);
   }
   if (const auto spell = InterruptedLagPeriod(result, judged, spec.catch_up)) {
     worst_lag = *spell;
-    return AddUnmeasured(kRule, UnmeasuredReason::kInterrupted, verdict);
+    return AddUnmeasured(kRule, UnmeasuredReason::kLagSplitByFaults, verdict);
   }
-  Add(kRule, true, verdict);
+  AddRuleResult(kRule, true, verdict);
 }
 
 void JudgeDisks(const Scenario& scenario, const RunResult& result,
@@ -455,9 +467,9 @@ void JudgeDisks(const Scenario& scenario, const RunResult& result,
   }
   const std::uint64_t free = capacity - std::min(capacity, used);
   const auto share = static_cast<std::uint32_t>(free * 1'000'000 / capacity);
-  verdict->service_level.fullest = fullest;
-  verdict->service_level.free_share = share;
-  Add(Rule::kExpectSpace, share >= floor, verdict);
+  verdict->service_level.fullest_node = fullest;
+  verdict->service_level.free_space_ppm = share;
+  AddRuleResult(Rule::kExpectSpace, share >= floor, verdict);
 }
 
 }  // namespace
@@ -479,7 +491,7 @@ void JudgeServiceLevel(const Scenario& scenario, const RunResult& result,
                        Verdict* verdict) {
   const ExpectSpec& expect = scenario.expect;
   const std::vector<reports::Interval> faults =
-      reports::FaultTimes(result.history);
+      reports::FaultIntervals(result.history);
   JudgeUnseenFaults(scenario, result, verdict);
   if (expect.availability.min || expect.throughput.min || expect.write_outage ||
       expect.read_outage) {

@@ -23,55 +23,59 @@ struct Verdict;
 enum class UnmeasuredReason : std::uint8_t {
   kNoRequests,
   kNoWindow,  // calls lie outside faults, but no whole window does
-  kSlowCallsOverlapFaults,  // every call above the latency limit touches a
-                            // fault
-  kMostlyWaiting,           // clients mostly waited for such calls
+  // Every call above the latency limit touches a fault.
+  kSlowCallsOverlapFaults,
+  kMostlyWaiting,  // clients mostly waited for such calls
   kClientsGaveUp,  // calls that timed out might have exceeded the latency limit
   kPeriodsTooShort,  // no judged time is longer than lag.catch_up
   kNothingWritten,
   kOutageOngoing,   // the load ended during an outage
   kClientsBlocked,  // the clients waited for the other kind of call
-  kInterrupted,  // a replica catches up in time only because faults divide it
+  // A replica catches up in time only because faults divide it.
+  kLagSplitByFaults,
 };
 
 // What was measured for the limits that the scenario sets. Shares are in parts
 // per million.
 struct ServiceLevel {
   std::map<Rule, UnmeasuredReason> unmeasured;
-  reports::Interval calls;  // from the first to the last; for kFaultsAreSeen
+  // From the first to the last; for kFaultsAreSeen.
+  reports::Interval call_interval;
 
   LongestOutage write_outage;
   LongestOutage read_outage;
   // The worst window, and its stream as an index into Streams::all().
-  reports::ServiceAvailability::Window window;
-  std::size_t stream = 0;
+  reports::ServiceAvailability::Window worst_window;
+  std::size_t worst_stream = 0;
 
   reports::Throughput throughput;
-  bool until_first_client = false;  // judged until a client had finished
+  bool until_first_client_done = false;  // judged until a client had finished
 
   Nanos p50 = 0;
   Nanos p99 = 0;
-  Nanos max = 0;
-  std::optional<Nanos> missed;  // the first of them that is above its limit
+  Nanos max_latency = 0;
+  // The first of them that is above its limit.
+  std::optional<Nanos> latency_above_limit;
   // The calls that are not judged because they touch a fault, although they
   // waited longer than a limit while no fault was active.
   struct ExcludedCalls {
     std::uint64_t calls = 0;
     Nanos longest = 0;
     // Clients waited for them for more than half of the time without faults.
-    bool most_of_the_time = false;
+    bool dominates_wait_time = false;
   } excluded_calls;
 
   // The longest time for which one replica was too far behind.
   struct WorstLag {
     NodeId node;
     reports::Interval time;
-    std::uint64_t greatest = 0;  // the greatest lag in that time
-    bool breaks = false;         // the lag dipped below the limit in that time
+    std::uint64_t max_lag = 0;  // the greatest lag in that time
+    // The lag dipped below the limit in that time.
+    bool dipped_below_limit = false;
   } worst_lag;
 
-  NodeId fullest;  // the node with the least free disk space
-  std::uint32_t free_share = 0;
+  NodeId fullest_node;  // the node with the least free disk space
+  std::uint32_t free_space_ppm = 0;
 };
 
 // The parts of the load that no fault touches, ascending. `faults` must be
@@ -82,7 +86,7 @@ std::vector<reports::Interval> FaultFreeIntervals(
 // Adds a result for each of these limits that the scenario sets in [expect],
 // and fills in Verdict::service_level.
 //
-// A "window" is any time interval of the length `window` during the load.
+// A "window" is any time interval of the length `worst_window` during the load.
 //
 //   availability  In every window, each group answers at least the share `min`
 //                 of its reads. It also serves reads for at least this share
@@ -93,13 +97,15 @@ std::vector<reports::Interval> FaultFreeIntervals(
 //                 has no known length, so it cannot pass.
 //   throughput    Every window has at least `min` operations per second.
 //                 The time of planned pauses of the load does not count.
-//   lag           A replica may be more than `max` log entries behind (keys,
+//   lag           A replica may be more than `max_latency` log entries behind
+//   (keys,
 //                 if there is no log), but not for longer than `catch_up`.
-//                 A short dip below `max` does not count as catching up.
+//                 A short dip below `max_latency` does not count as catching
+//                 up.
 //   space         At least the share `disk_free` of each disk is always free.
 //   latency       Half of the operations take at most `p50`, 99% take at most
-//                 `p99`, and all take at most `max`. Operations that fail can
-//                 only raise these figures.
+//                 `p99`, and all take at most `max_latency`. Operations that
+//                 fail can only raise these figures.
 //
 // With `outside_faults`, a check skips the windows, times and operations that
 // overlap an effective fault. If nothing is left to measure, the run is

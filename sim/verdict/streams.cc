@@ -20,15 +20,15 @@ bool HasPlainRequests(const RunResult& result) {
 }
 
 Streams::Streams(const RunResult& result, Nanos end)
-    : end_(end), plain_requests_(HasPlainRequests(result)) {
+    : end_(end), has_plain_requests_(HasPlainRequests(result)) {
   const reports::LoadSpan load{.from = 0, .to = end};
-  if (result.members.empty()) {  // there is only one group
+  if (result.membership_history.empty()) {  // there is only one group
     all_ = reports::MeasureAvailability(result.history, load);
     return;
   }
-  tables_ = result.shards;
-  for (const TimestampedShardMap& one : tables_) {
-    std::vector<std::uint32_t>& groups = groups_.emplace_back();
+  shard_tables_ = result.shard_map_history;
+  for (const TimestampedShardMap& one : shard_tables_) {
+    std::vector<std::uint32_t>& groups = group_by_table_and_key_.emplace_back();
     for (std::size_t i = 0; i < result.history.key_count(); ++i) {
       const Slice name =
           result.history.key_name(static_cast<reports::KeyId>(i));
@@ -42,7 +42,7 @@ Streams::Streams(const RunResult& result, Nanos end)
   std::map<std::pair<bool, std::uint32_t>, std::vector<reports::ClientCall>>
       spanning;
   const auto add = [&](const auto& call, bool reads, std::uint32_t group) {
-    if (group == 0 || !load.Holds(call.call_ns)) return;
+    if (group == 0 || !load.Contains(call.call_ns)) return;
     spanning[{reads, group}].push_back(
         {call.call_ns, call.return_ns, call.outcome, call.client});
   };
@@ -56,10 +56,10 @@ Streams::Streams(const RunResult& result, Nanos end)
   }
   for (auto& [key, calls] : spanning) {
     all_.push_back({.group = key.second,
-                    .reads = key.first,
+                    .is_read_stream = key.first,
                     .service = reports::ServiceAvailability(
                         std::move(calls), load, result.history.faults()),
-                    .spanning = true});
+                    .may_span_groups = true});
   }
 }
 
@@ -88,53 +88,58 @@ std::set<std::uint32_t> Streams::GroupsUsedBy(
 // The history has the whole range only for scans that failed. If each group of
 // the range counted, the failures would seem more frequent than they are.
 std::uint32_t Streams::FirstGroupOf(const reports::Scan& scan) const {
-  if (tables_.empty() || !scan.request) return 0;
+  if (shard_tables_.empty() || !scan.request) return 0;
   const reports::ScanRequest& keys = *scan.request;
-  return tables_[TableAt(scan.call_ns)].map->FirstGroupOfScan(
+  return shard_tables_[TableAt(scan.call_ns)].map->FirstGroupOfScan(
       keys.descending ? keys.end : keys.begin);
 }
 
 std::size_t Streams::TableAt(Nanos ns) const {
   const auto next = absl::c_partition_point(
-      tables_,
+      shard_tables_,
       [ns](const TimestampedShardMap& one) { return one.since <= ns; });
-  return std::size_t(std::max<std::ptrdiff_t>(1, next - tables_.begin()) - 1);
+  return std::size_t(std::max<std::ptrdiff_t>(1, next - shard_tables_.begin()) -
+                     1);
 }
 
 std::uint32_t Streams::GroupOf(reports::KeyId key, Nanos ns) const {
-  return groups_.empty() ? 0 : groups_[TableAt(ns)][key];
+  return group_by_table_and_key_.empty()
+             ? 0
+             : group_by_table_and_key_[TableAt(ns)][key];
 }
 
 bool Streams::BelongsToStream(const reports::Operation& op,
                               const reports::StreamAvailability& stream) const {
-  return !stream.spanning && reports::IsRead(op) == stream.reads &&
+  return !stream.may_span_groups &&
+         reports::IsRead(op) == stream.is_read_stream &&
          GroupOf(op.key, op.call_ns) == stream.group;
 }
 
 bool Streams::BelongsToStream(const reports::History& history,
                               const reports::Transaction& txn,
                               const reports::StreamAvailability& stream) const {
-  return txn.ReadsOnly() == stream.reads &&
-         (stream.spanning ? GroupsUsedBy(history, txn).contains(stream.group)
-                          : stream.group == 0);
+  return txn.ReadsOnly() == stream.is_read_stream &&
+         (stream.may_span_groups
+              ? GroupsUsedBy(history, txn).contains(stream.group)
+              : stream.group == 0);
 }
 
 bool Streams::BelongsToStream(const reports::Scan& scan,
                               const reports::StreamAvailability& stream) const {
-  return stream.reads &&
-         stream.group == (stream.spanning ? FirstGroupOf(scan) : 0);
+  return stream.is_read_stream &&
+         stream.group == (stream.may_span_groups ? FirstGroupOf(scan) : 0);
 }
 
 std::string Streams::NameOf(const reports::StreamAvailability& stream) const {
-  if (plain_requests_) return "requests";
-  if (stream.spanning) {
-    return absl::StrCat(stream.reads ? "scans or read-only " : "",
+  if (has_plain_requests_) return "requests";
+  if (stream.may_span_groups) {
+    return absl::StrCat(stream.is_read_stream ? "scans or read-only " : "",
                         "transactions that use group ", stream.group);
   }
-  std::string name = stream.reads ? "reads" : "writes";
+  std::string name = stream.is_read_stream ? "reads" : "writes";
   if (stream.group != 0) {
     absl::StrAppend(&name, " in group ", stream.group);
-  } else if (!groups_.empty()) {
+  } else if (!group_by_table_and_key_.empty()) {
     name += " across groups";
   }
   return name;
@@ -165,7 +170,8 @@ std::vector<StreamCall> CallsOf(const RunResult& result, const Streams& streams,
       add(scan, /*error=*/0, /*attempts=*/1);
   }
   for (const reports::Exchange& call : result.history.exchanges()) {
-    if (call.ReadsOnly() == stream.reads) add(call, call.error, /*attempts=*/1);
+    if (call.ReadsOnly() == stream.is_read_stream)
+      add(call, call.error, /*attempts=*/1);
   }
   return calls;
 }
@@ -174,7 +180,7 @@ PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end) {
   const LoadCurve curve(&workload);
   PlannedLoad planned;
   for (Nanos at = 0; at < end; at = curve.NextChange(at)) {
-    const std::uint64_t factor = curve.At(at);
+    const std::uint64_t factor = curve.FactorAt(at);
     if (factor > 0 && factor <= 1'000'000) continue;
     auto& times = factor == 0 ? planned.pauses : planned.bursts;
     if (times.empty() || times.back().to_ns < at) times.push_back({at, at});
@@ -186,8 +192,8 @@ PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end) {
 namespace {
 
 // The longest part of one of the `times` in which none of `calls` succeeded.
-Nanos LongestSilence(const std::vector<StreamCall>& calls,
-                     const std::vector<reports::Interval>& times) {
+Nanos LongestTimeWithoutSuccess(const std::vector<StreamCall>& calls,
+                                const std::vector<reports::Interval>& times) {
   std::vector<Nanos> responses;
   for (const StreamCall& call : calls) {
     if (call.ok) responses.push_back(call.time.to_ns);
@@ -209,7 +215,7 @@ std::vector<reports::Interval> OutagesOfKind(const Streams& streams,
                                              bool reads) {
   std::vector<reports::Interval> outages;
   for (const reports::StreamAvailability& stream : streams.all()) {
-    if (stream.reads == reads)
+    if (stream.is_read_stream == reads)
       absl::c_copy(stream.service.outages(), std::back_inserter(outages));
   }
   return outages;
@@ -220,7 +226,7 @@ std::vector<reports::Interval> OutagesOfKind(const Streams& streams,
 std::vector<reports::Interval> JoinedOutages(
     const RunResult& result, const Streams& streams,
     const reports::StreamAvailability& stream) {
-  if (!stream.reads || stream.service.outages().size() < 2)
+  if (!stream.is_read_stream || stream.service.outages().size() < 2)
     return stream.service.outages();
   std::vector<Nanos> responses;
   for (const StreamCall& call : CallsOf(result, streams, stream)) {
@@ -262,33 +268,34 @@ std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
   };
   for (std::size_t i = 0; i < streams.all().size(); ++i) {
     const reports::StreamAvailability& stream = streams.all()[i];
-    if (stream.reads != reads) continue;
+    if (stream.is_read_stream != reads) continue;
     if (!longest) longest.emplace();
     consider(stream.service.longest_wait(), i);
     longest->ongoing |= OutageUntil(stream.service, streams.end()).has_value();
     for (const auto& outage : JoinedOutages(result, streams, stream))
       consider(outage, i);
     if (other_outages.empty()) continue;
-    longest->blocked = std::max(
-        longest->blocked,
-        LongestSilence(CallsOf(result, streams, stream), other_outages));
+    longest->longest_blocked_time =
+        std::max(longest->longest_blocked_time,
+                 LongestTimeWithoutSuccess(CallsOf(result, streams, stream),
+                                           other_outages));
   }
-  if (!longest || result.liveness.clients_stopped <= streams.end())
+  if (!longest || result.liveness.clients_stopped_at <= streams.end())
     return longest;
   // Clients go on for a while if the load ends during an outage.
-  const Streams seen(result, result.liveness.clients_stopped);
+  const Streams seen(result, result.liveness.clients_stopped_at);
   if (seen.all().size() != streams.all().size()) return longest;
   // While all clients wait for writes, they meet an outage of reads only later.
   Nanos end = streams.end();
   for (const reports::StreamAvailability& stream : seen.all()) {
-    if (!reads || stream.reads) continue;
+    if (!reads || stream.is_read_stream) continue;
     for (const reports::Interval& outage : stream.service.outages()) {
       if (outage.from_ns + stream.service.outage_threshold() < streams.end())
         end = std::max(end, outage.to_ns);
     }
   }
   for (std::size_t i = 0; i < seen.all().size(); ++i) {
-    if (seen.all()[i].reads != reads) continue;
+    if (seen.all()[i].is_read_stream != reads) continue;
     for (const reports::Interval& outage :
          JoinedOutages(result, seen, seen.all()[i])) {
       if (outage.from_ns < end) consider(outage, i);
@@ -303,7 +310,7 @@ std::optional<reports::Interval> OutageUntil(
     // A client that was refused may pause before its next call. Unless an
     // operation succeeds, the outage continues during this pause.
     const bool paused = outage.to_ns + service.outage_threshold() >= at &&
-                        service.Open({outage.to_ns, at}).ok == 0;
+                        service.CountPendingCalls({outage.to_ns, at}).ok == 0;
     if (outage.from_ns < at && (outage.to_ns >= at || paused)) {
       return reports::Interval{outage.from_ns, at};
     }

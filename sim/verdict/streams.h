@@ -56,9 +56,11 @@ class Streams {
   std::size_t TableAt(Nanos ns) const;
 
   Nanos end_;
-  bool plain_requests_;
-  std::vector<TimestampedShardMap> tables_;  // empty if there is one group
-  std::vector<std::vector<std::uint32_t>> groups_;  // by table, then by key
+  bool has_plain_requests_;
+  // Empty if there is one group.
+  std::vector<TimestampedShardMap> shard_tables_;
+  // By table, then by key.
+  std::vector<std::vector<std::uint32_t>> group_by_table_and_key_;
   std::vector<reports::StreamAvailability> all_;
 };
 
@@ -89,7 +91,7 @@ struct LongestOutage {
   bool ongoing = false;
   // The longest time without a successful call of this kind while clients were
   // waiting for the other kind. Whether it was available then is unknown.
-  Nanos blocked = 0;
+  Nanos longest_blocked_time = 0;
 };
 // The one definition for limits, reports and comparisons. `streams` measures
 // the load, and time before `from` is left out. Nullopt if the load has no such

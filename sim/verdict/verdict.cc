@@ -15,19 +15,19 @@ Slice RecoveryName(Recovery recovery) {
   return kNames[std::size_t(recovery)];
 }
 
-const Violation* Verdict::failing() const {
+const Violation* Verdict::failing_violation() const {
   for (const Violation& violation : violations) {
     if (!violation.waived) return &violation;
   }
   return nullptr;
 }
 
-const Violation* Verdict::principal() const {
-  if (const Violation* const first = failing()) return first;
+const Violation* Verdict::principal_violation() const {
+  if (const Violation* const first = failing_violation()) return first;
   for (const Violation& violation : violations) {
     if (violation.id == expected) return &violation;
   }
-  if (!expected.empty() && !stopped) return nullptr;  // it did not appear
+  if (!expected.empty() && !stopped_early) return nullptr;  // it did not appear
   for (const Violation& violation : violations) {
     if (violation.rule == Rule::kLostAcks) return &violation;
   }
@@ -35,12 +35,12 @@ const Violation* Verdict::principal() const {
 }
 
 bool Verdict::passed() const {
-  if (failing() != nullptr || undecided()) return false;
+  if (failing_violation() != nullptr || undecided()) return false;
   // In a run that stopped early, the expected violation might have come later.
-  return expected.empty() || expected_seen || stopped;
+  return expected.empty() || expected_seen || stopped_early;
 }
 
-bool Verdict::Shows(Slice wanted) const {
+bool Verdict::HasViolation(Slice wanted) const {
   return absl::c_any_of(
       violations, [wanted](const Violation& one) { return one.id == wanted; });
 }

@@ -58,8 +58,8 @@ struct Verdict {
   ServiceLevel service_level;
   // The guarantees that the design may violate under the faults of the run, and
   // without any fault, as bits of Guarantee (sim/scenario/rules/guarantees.h).
-  std::uint8_t allowed = 0;
-  std::uint8_t always_allowed = 0;
+  std::uint8_t waived_guarantees = 0;
+  std::uint8_t always_waived_guarantees = 0;
   // Time of the first fault that can waive a violation.
   // Unset if there was none.
   std::optional<Nanos> waived_from;
@@ -79,28 +79,28 @@ struct Verdict {
   // above, a sweep needs only one run in which a step happens.
   std::vector<std::size_t> missed_steps;
   // The checks that [expect] asks for, but that had no data to verify.
-  std::vector<Rule> without_data;
+  std::vector<Rule> rules_without_data;
   // The run was told to stop early. Only violations up to that time are judged;
   // expectations about the end of the run are not.
-  bool stopped = false;
+  bool stopped_early = false;
   // Set if the scenario says that a violation must appear.
   std::string expected;
   bool expected_seen = false;
   // The first violation that fails the run; null if none does.
-  const Violation* failing() const;
-  // The violation that all outputs are about: failing(), or else the expected
-  // one, or else the permitted loss. Null if there is none.
-  const Violation* principal() const;
+  const Violation* failing_violation() const;
+  // The violation that all outputs are about: failing_violation(), or else the
+  // expected one, or else the permitted loss. Null if there is none.
+  const Violation* principal_violation() const;
   bool passed() const;
   bool failed() const { return !passed() && !undecided(); }
   // Neither passed nor failed.
   bool undecided() const {
-    return failing() == nullptr &&
+    return failing_violation() == nullptr &&
            (inconclusive || untested || !missed_steps.empty());
   }
   // The first violation's class and name; empty if none.
   std::string id() const { return violations.empty() ? "" : violations[0].id; }
-  bool Shows(Slice id) const;
+  bool HasViolation(Slice id) const;
   // The first result of the rule; null if it did not apply.
   const RuleResult* Find(Rule wanted) const;
   // Null unless a checker has made the result, and is in `checks`.

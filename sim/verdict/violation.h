@@ -39,7 +39,8 @@ struct CheckEvidence {
   std::optional<reports::Finding> finding{};
   std::optional<LostValue> lost_value{};  // what became of a lost write
   std::optional<PhantomOrigin> origin{};
-  std::string workload{};  // the name of the check of a log, queue, set ...
+  // The name of the check of a log, queue, set ...
+  std::string workload_check{};
 };
 
 // A call by code of a node that was down.
@@ -66,9 +67,9 @@ struct Defect {
 // A rule that held may have none, and so does kServes if the system did not
 // start. The measurements for limits are in Verdict::service_level.
 using Evidence =
-    std::variant<std::monostate, CheckEvidence, Finding, Invariant, Halt,
-                 Outage, UnservedRequest, UnreadyNode, BackgroundWork, Defect,
-                 Mark, Mutant, FaultSpec, LedgerEntry, Leak>;
+    std::variant<std::monostate, CheckEvidence, OracleViolation, Invariant,
+                 Halt, Outage, UnservedRequest, UnreadyNode, BackgroundWork,
+                 Defect, Mark, Mutant, FaultSpec, LedgerEntry, Leak>;
 
 struct RuleResult {
   Rule rule;

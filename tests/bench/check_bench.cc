@@ -82,7 +82,8 @@ History Generate(const Shape& shape) {
   for (const Planned& p : plan) {
     Operation& op = history.op(p.op);
     OpIndex& now = held[op.key];
-    if (shape.place) op.place = {.index = ++place, .sub = 0, .term = 1};
+    if (shape.place)
+      op.log_position = {.index = ++place, .index_in_entry = 0, .term = 1};
     if (op.kind == OpKind::kPut) {
       if (p.op + 1000 < plan.size() / 2) older[op.key] = now;
       now = p.op;
@@ -163,7 +164,7 @@ std::vector<SearchOp> CasMix(RegisterModel* model, std::size_t count,
     std::uint64_t& at = free_at[i % clients];
     ops[i].call = at + 1;
     ops[i].ret = ops[i].call + 200 + rng() % 2000;
-    ops[i].source = static_cast<std::uint32_t>(i);
+    ops[i].source_id = static_cast<std::uint32_t>(i);
     at = ops[i].ret;
     effects.emplace_back(
         ops[i].call + 1 + rng() % (ops[i].ret - ops[i].call - 1), i);
@@ -183,7 +184,7 @@ std::vector<SearchOp> CasMix(RegisterModel* model, std::size_t count,
         break;
       default:
         ops[i].action =
-            from == value ? model->Cas(from, to) : model->ReadOther(from);
+            from == value ? model->Cas(from, to) : model->ReadAnyExcept(from);
         if (from == value) value = to;
     }
   }
@@ -199,7 +200,7 @@ void SearchCasMix(benchmark::State& state) {
     const SearchResult result =
         Search(&model, ops, {kInitialState}, {.steps = 300'000'000});
     if (result.verdict != SearchVerdict::kLegal) {
-      state.SkipWithError(result.stopped.c_str());
+      state.SkipWithError(result.stop_reason.c_str());
       break;
     }
     steps = result.steps;

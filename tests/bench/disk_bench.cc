@@ -48,7 +48,7 @@ void BM_OverwritePage(benchmark::State& state) {
     file->WriteAt(i * 4096, page).IgnoreError();
   }
   file->Sync().IgnoreError();
-  RandomStream random(1, Purpose("bench"));
+  RandomStream random(1, PurposeId("bench"));
   int unsynced = 0;
   for (auto _ : state) {
     file->WriteAt(random.Below(kPages) * 4096, page).IgnoreError();
@@ -65,7 +65,7 @@ void BM_ReadCachedPage(benchmark::State& state) {
   constexpr std::uint64_t kPages = 4096;
   file->WriteAt(0, std::string(kPages * 4096, 'p')).IgnoreError();
   file->Sync().IgnoreError();
-  RandomStream random(1, Purpose("bench"));
+  RandomStream random(1, PurposeId("bench"));
   std::string out;
   for (auto _ : state) {
     file->ReadAt(random.Below(kPages) * 4096, 4096, &out).IgnoreError();

@@ -29,7 +29,7 @@ inline constexpr Nanos kDelayMax = 2 * kMillisecond;
 class DelayTable {
  public:
   DelayTable() : delays_(65536) {
-    RandomStream random(1, Purpose("bench.delays"));
+    RandomStream random(1, PurposeId("bench.delays"));
     for (Nanos& delay : delays_) delay = random.Between(1, kDelayMax);
   }
   Nanos Next() { return delays_[next_++ & 65535]; }
@@ -68,7 +68,7 @@ class QueueHold {
 class KernelHold {
  public:
   explicit KernelHold(std::size_t pending)
-      : world_({.seed = 1}), random_(1, Purpose("bench.hold")) {
+      : world_({.seed = 1}), random_(1, PurposeId("bench.hold")) {
     for (std::size_t i = 0; i < pending; ++i) ScheduleNext(i);
   }
   void Advance(std::size_t operations) {
@@ -100,7 +100,7 @@ class FiberSleep {
   explicit FiberSleep(std::size_t fibers)
       : world_({.seed = 1}),
         node_(&world_, NodeId{1}),
-        random_(1, Purpose("bench.sleep")) {
+        random_(1, PurposeId("bench.sleep")) {
     node_.Boot();
     for (std::size_t i = 0; i < fibers; ++i) {
       node_.Spawn("sleeper", [this] {
@@ -123,7 +123,7 @@ class TimerChurn : public env::TimerTarget {
   explicit TimerChurn(std::size_t timers)
       : world_({.seed = 1}),
         node_(&world_, NodeId{1}),
-        random_(1, Purpose("bench.timers")),
+        random_(1, PurposeId("bench.timers")),
         timers_(timers) {
     node_.Boot();
     for (env::TimerId& timer : timers_) {
@@ -165,7 +165,7 @@ class TimerChurn : public env::TimerTarget {
 class PingPong {
  public:
   explicit PingPong(std::uint32_t actors)
-      : world_({.seed = 1}), random_(1, Purpose("bench.ping")) {
+      : world_({.seed = 1}), random_(1, PurposeId("bench.ping")) {
     nodes_.reserve(actors);
     messages_.resize(actors);
     for (std::uint32_t i = 0; i < actors; ++i) {

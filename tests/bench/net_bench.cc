@@ -19,7 +19,7 @@ class Player : public env::MessageReceiver {
  public:
   Player(World* world, SimNetwork* network, NodeId id, std::uint32_t peers)
       : runtime_(world, id),
-        random_(1, Purpose("bench"), id.value()),
+        random_(1, PurposeId("bench"), id.value()),
         peers_(peers) {
     runtime_.Boot();
     bus_ = std::make_unique<SimBus>(network, &runtime_);

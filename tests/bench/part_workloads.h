@@ -86,11 +86,13 @@ class WalGroups {
 
   void CommitOne() {
     for (std::uint64_t i = 0; i < records_; ++i) {
-      wal_->Submit(wal::Promise::kDurable, payload_);
+      wal_->Submit(wal::RecordDurability::kDurable, payload_);
     }
     node_.Wait(kMicrosecond);
   }
-  bool all_durable() const { return wal_->durable() == wal_->submitted(); }
+  bool all_durable() const {
+    return wal_->durable_lsn() == wal_->submitted_lsn();
+  }
 
  private:
   class Sink : public wal::RecordSink {

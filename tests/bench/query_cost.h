@@ -51,7 +51,7 @@ class QueriedCluster {
     Await([this] { return cluster_->Ready(); });
     std::vector<sim::PlannedOp> puts;
     for (std::uint64_t key = 0; key < keys; ++key) {
-      puts.push_back(cluster_->source().MakePut(key, NextOp()));
+      puts.push_back(cluster_->op_source().MakePut(key, NextOp()));
     }
     Call(std::move(puts));
   }
@@ -76,7 +76,7 @@ class QueriedCluster {
     const std::uint64_t before = messages();
     std::vector<sim::PlannedOp> gets;
     for (std::uint64_t key = 0; key < scenario_.workload.keys.count; ++key) {
-      gets.push_back(cluster_->source().MakeGet(key, NextOp()));
+      gets.push_back(cluster_->op_source().MakeGet(key, NextOp()));
     }
     Call(std::move(gets));
     return messages() - before;

@@ -85,7 +85,7 @@ class Draft {
 class Party : public env::MessageReceiver, public env::TimerTarget {
  public:
   Party(World* world, SimNetwork* network, NodeId id)
-      : runtime_(world, id), random_(1, Purpose("bench.party"), id.value()) {
+      : runtime_(world, id), random_(1, PurposeId("bench.party"), id.value()) {
     runtime_.Boot();
     bus_ = std::make_unique<SimBus>(network, &runtime_);
     bus_->SetReceiver(this);

@@ -70,7 +70,7 @@ void OwnTransfers(benchmark::State& state) {
       txn.accesses.push_back({.key = static_cast<KeyId>(at),
                               .reads = true,
                               .writes = true,
-                              .seen = held[at],
+                              .observed_tag = held[at],
                               .replaced = held[at]});
       held[at] = txn.op_id;
     }

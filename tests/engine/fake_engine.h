@@ -30,7 +30,7 @@ class FakeEngine : public storage::StorageEngine {
     map_ = durable_->map;
     last_ = durable_->sequence;
     storage::RecoveryReport report;
-    report.recovered = last_;
+    report.recovered_sequence = last_;
     return report;
   }
 

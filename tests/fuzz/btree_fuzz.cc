@@ -20,13 +20,13 @@ void ReadMap(wringer::Slice bytes) {
     if (!map.LoadChunk(chunk)) return;
     WR_CHECK(map.Chunk(chunks++) == chunk);
   }
-  // Take() must not return pages that the tree still uses.
-  const wringer::storage::btree::Extent free = map.Take(3);
-  for (std::uint32_t i = 0; i < free.pages; ++i) {
-    WR_CHECK(!map.in_tree(free.page + i));
+  // Allocate() must not return pages that the tree still uses.
+  const wringer::storage::btree::Extent free = map.Allocate(3);
+  for (std::uint32_t i = 0; i < free.page_count; ++i) {
+    WR_CHECK(!map.in_tree(free.first_page + i));
   }
   map.Free(free);
-  WR_CHECK(map.taken_pages() == map.tree_pages());
+  WR_CHECK(map.allocated_pages() == map.tree_pages());
 }
 
 }  // namespace

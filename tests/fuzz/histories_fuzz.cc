@@ -34,7 +34,7 @@ void JudgeTxns(Slice text, bool lists) {
   const auto level = TxnLevel(text.size() % kTxnLevelCount);
   const auto result = CheckForeignTxns(*history, level, /*budget=*/20000);
   if (!result.ok()) return;
-  for (const Finding& finding : result->findings) TxnFigure(finding.picture);
+  for (const Finding& finding : result->findings) TxnFigure(finding.diagram);
 }
 
 void JudgeCollections(Slice text) {

@@ -23,7 +23,7 @@ void ReadBlock(Slice bytes) {
   }
   const Slice key = bytes.substr(0, 3);
   cursor.Seek(key);
-  Found found;
+  KeyLookupResult found;
   Slice value;
   FindInBlock(bytes, key, &found, &value);
 }
@@ -43,7 +43,8 @@ void ReadManifest(Slice bytes) {
   if (!DecodeEdit(bytes, &edit)) return;
   Edit again;
   WR_CHECK(DecodeEdit(EncodeEdit(edit), &again));
-  WR_CHECK(again.added == edit.added && again.removed == edit.removed);
+  WR_CHECK(again.added_tables == edit.added_tables &&
+           again.removed_tables == edit.removed_tables);
 }
 
 }  // namespace
@@ -66,7 +67,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
       ReadManifest(bytes);
       break;
     case 3:
-      static_cast<void>(OpenSection(1, 0, bytes, &zstd, &buffer).ok());
+      static_cast<void>(DecodeSection(1, 0, bytes, &zstd, &buffer).ok());
       break;
     case 4:
       if (ranges.Decode(bytes))

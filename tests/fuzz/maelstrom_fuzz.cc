@@ -14,14 +14,14 @@ namespace {
 
 void JudgeAsReply(Workload workload, const Json& reply) {
   Scenario scenario;
-  scenario.own.As<Exercise>().workload = workload;
+  scenario.system_data.As<Exercise>().workload = workload;
   RequestBuilder maker(&scenario);
   reports::History history;
   history.requirements().fresh_reads = true;
   for (const auto phase : {reports::Phase::kLoad, reports::Phase::kFinal}) {
     for (const ScriptKind kind : KindsOf(workload)) {
       const ScriptedOp op{.id = history.call_count() + 1, .kind = kind};
-      const std::string text = "{" + maker.Members(op) + "}";
+      const std::string text = "{" + maker.BodyMembers(op) + "}";
       const std::size_t call =
           history.CallExchange({.op_id = op.id,
                                 .type = DataTypeOf(workload),

@@ -40,7 +40,7 @@ void Stored(Slice bytes) {
 }
 
 void Versioned(Slice bytes) {
-  replication::Versioned versioned;
+  replication::VersionedValue versioned;
   if (!replica::DecodeVersioned(bytes, &versioned)) return;
   std::string again;
   replica::EncodeVersioned(versioned, &again);

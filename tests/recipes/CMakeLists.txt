@@ -60,9 +60,9 @@ recipe_line(reports/check/check_history.cc "    case Check::kLinearizable:"
 # A fault: its row, and its injector.
 recipe_line(sim/scenario/fault_kinds.def "WR_FAULT_KIND(kHeal,"
             "WR_FAULT_KIND(kToy, .name = \"leap-second\",
-              .about = \"the wall clock repeats a second\", .instant = true,
-              .breaks = FaultClass::kClocks,
-              .words = {\"clock of $0 repeats a second\"})")
+              .about = \"the wall clock repeats a second\", .is_instant = true,
+              .fault_class = FaultClass::kClocks,
+              .phrases = {\"clock of $0 repeats a second\"})")
 recipe_line(sim/world/fault/injector.h "// Does nothing."
             "std::unique_ptr<Injector> NewToyInjector(const InjectorContext& context);")
 recipe_line(sim/world/fault/injector.cc "    case FaultKind::kHeal:"

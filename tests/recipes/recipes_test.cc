@@ -13,7 +13,7 @@ Scenario Toys() {
   Kv(scenario).replication.model = *FindName<ReplicationModel>("toy");
   Kv(scenario).storage.engine = "toy";
   Kv(scenario).storage.memory.checkpoint_every = 4 * kKiB;
-  DesignOf(scenario).Fit(&scenario);
+  DesignOf(scenario).AdaptScenario(&scenario);
   return scenario;
 }
 

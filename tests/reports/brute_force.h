@@ -20,14 +20,14 @@ inline bool BruteForceLegal(SequentialModel* model,
                             std::uint64_t placed = 0) {
   bool all = true;
   for (std::size_t i = 0; i < ops.size(); ++i) {
-    if (!ops[i].optional && ((placed >> i) & 1) == 0) all = false;
+    if (!ops[i].outcome_unknown && ((placed >> i) & 1) == 0) all = false;
   }
   if (all) return true;
   for (std::size_t i = 0; i < ops.size(); ++i) {
     if (((placed >> i) & 1) != 0) continue;
     bool next = true;  // false: another operation returned before its call
     for (std::size_t j = 0; j < ops.size(); ++j) {
-      if (((placed >> j) & 1) != 0 || ops[j].optional) continue;
+      if (((placed >> j) & 1) != 0 || ops[j].outcome_unknown) continue;
       if (ops[j].ret < ops[i].call) next = false;
     }
     if (!next) continue;

@@ -89,7 +89,7 @@ TEST(Linearizable, ReportsTheLastOfSeveralLostWrites) {
   s.Get("k", kInitialTag, 7, 8);
   const CheckResult result = Judge(Check::kLinearizable, s.history);
   ExpectFound(result, "lost-ack");
-  EXPECT_EQ(result.findings[0].victim_op, last);
+  EXPECT_EQ(result.findings[0].missed_write, last);
 }
 
 TEST(Linearizable, MissedWriteThatReappearsIsAStaleReadNotALoss) {
@@ -102,7 +102,7 @@ TEST(Linearizable, MissedWriteThatReappearsIsAStaleReadNotALoss) {
   ExpectFound(result, "stale-read");
   EXPECT_EQ(result.findings[0].ops, (std::vector<OpIndex>{a, b, stale}));
   EXPECT_EQ(result.findings[0].proof_op, stale);
-  EXPECT_EQ(result.findings[0].victim_op, b);
+  EXPECT_EQ(result.findings[0].missed_write, b);
   EXPECT_EQ(result.findings[0].at_ns, 6 * kMs);
 }
 
@@ -196,13 +196,15 @@ TEST(Linearizable, ValidLogOrderIsAcceptedWithoutASearch) {
   const OpIndex a = s.Put("k", 1, 9);
   const OpIndex b = s.Put("k", 2, 8);
   const OpIndex r = s.Get("k", s.TagOf(a), 10, 11);
-  s[a].place = {.index = 2, .sub = 0, .term = 1};
-  s[b].place = {.index = 1, .sub = 0, .term = 1};
-  s[r].place = {.index = 2, .sub = ReportedLogPosition::kAfterAll, .term = 1};
+  s[a].log_position = {.index = 2, .index_in_entry = 0, .term = 1};
+  s[b].log_position = {.index = 1, .index_in_entry = 0, .term = 1};
+  s[r].log_position = {.index = 2,
+                       .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                       .term = 1};
   EXPECT_EQ(Judge(Check::kLinearizable, s.history).method, "log order");
   // If the claimed order is wrong, but another one is legal, the check holds
   // and adds a note.
-  std::swap(s[a].place, s[b].place);
+  std::swap(s[a].log_position, s[b].log_position);
   const CheckResult result = Judge(Check::kLinearizable, s.history);
   EXPECT_TRUE(result.holds());
   EXPECT_EQ(result.method, "zones");
@@ -214,9 +216,11 @@ TEST(Linearizable, LogOrderThatContradictsRealTimeIsNotAccepted) {
   const OpIndex a = s.Put("k", 1, 2);
   const OpIndex b = s.Put("k", 3, 4);
   const OpIndex r = s.Get("k", s.TagOf(a), 5, 6);
-  s[a].place = {.index = 2, .sub = 0, .term = 1};
-  s[b].place = {.index = 1, .sub = 0, .term = 1};
-  s[r].place = {.index = 2, .sub = ReportedLogPosition::kAfterAll, .term = 1};
+  s[a].log_position = {.index = 2, .index_in_entry = 0, .term = 1};
+  s[b].log_position = {.index = 1, .index_in_entry = 0, .term = 1};
+  s[r].log_position = {.index = 2,
+                       .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                       .term = 1};
   EXPECT_FALSE(Judge(Check::kLinearizable, s.history).holds());
 }
 
@@ -229,14 +233,14 @@ TEST(Linearizable, AReadInATransactionSeesTheWritesBeforeIt) {
     const OpIndex a = s.Put("k", 1, 2);
     const OpIndex b = s.Put("k", 3, 4);
     const OpIndex r = s.Get("k", s.TagOf(missed ? a : b), 3, 4);
-    s[a].place = {.index = 1, .sub = 0, .term = 1};
-    s[b].place = {.index = 2, .sub = 1, .term = 1};
-    s[r].place = {.index = 2, .sub = 2, .term = 1};
+    s[a].log_position = {.index = 1, .index_in_entry = 0, .term = 1};
+    s[b].log_position = {.index = 2, .index_in_entry = 1, .term = 1};
+    s[r].log_position = {.index = 2, .index_in_entry = 2, .term = 1};
     const CheckResult result = Judge(Check::kLinearizable, s.history);
     EXPECT_EQ(result.holds(), !missed);
     // The read may come first in the transaction.
-    s[r].place.sub = 1;
-    s[b].place.sub = 2;
+    s[r].log_position.index_in_entry = 1;
+    s[b].log_position.index_in_entry = 2;
     EXPECT_EQ(Judge(Check::kLinearizable, s.history).violations, 0u);
   }
 }
@@ -281,15 +285,17 @@ TEST(Linearizable, StaleReadUnderTwoLeadersIsReportedAsSplitBrain) {
 TEST(LostAcks, StaleReadFromADeposedLeaderIsNotALostWrite) {
   TwoLeaders leaders;
   auto& [s, n1, n2, a, b, r] = leaders;
-  s[a].place = {.index = 4, .sub = 0, .term = 1};
-  s[b].place = {.index = 9, .sub = 0, .term = 3};
-  s[r].place = {.index = 4, .sub = ReportedLogPosition::kAfterAll, .term = 1};
+  s[a].log_position = {.index = 4, .index_in_entry = 0, .term = 1};
+  s[b].log_position = {.index = 9, .index_in_entry = 0, .term = 3};
+  s[r].log_position = {.index = 4,
+                       .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                       .term = 1};
   s.history.Seal();
   EXPECT_TRUE(Judge(Check::kLostAcks, s.history).holds());
   ExpectFound(Judge(Check::kLinearizable, s.history), "split-brain");
   // A leader of the same term must know the write.
-  s[r].place.term = 3;
-  s[r].place.index = 9;
+  s[r].log_position.term = 3;
+  s[r].log_position.index = 9;
   EXPECT_FALSE(Judge(Check::kLostAcks, s.history).holds());
 }
 
@@ -315,7 +321,7 @@ TEST(LostAcks, DetectsALostWriteFromTheFinalStateAlone) {
   HoldAtTheEnd(&s, "n1", s.TagOf(a));
   const CheckResult result = Judge(Check::kLostAcks, s.history);
   ExpectFound(result, "lost-ack");
-  EXPECT_EQ(result.findings[0].victim_op, b);
+  EXPECT_EQ(result.findings[0].missed_write, b);
 }
 
 TEST(LostAcks, ConcurrentWritesMayEndInEitherOrder) {
@@ -360,19 +366,19 @@ TEST(LostAcks, CompareAndSetOnAnOlderVersionRevealsALostWrite) {
   HoldAtTheEnd(&s, "n1", s.TagOf(c));
   const CheckResult result = Judge(Check::kLostAcks, s.history);
   ExpectFound(result, "lost-ack");
-  EXPECT_EQ(result.findings[0].victim_op, lost);
+  EXPECT_EQ(result.findings[0].missed_write, lost);
 }
 
 TEST(LostAcks, OlderOfTwoWritesAtTheSameLogIndexIsLost) {
   HistoryBuilder s;
   const OpIndex a = s.Put("k", 1, 2);
   const OpIndex b = s.Put("k", 3, 4);
-  s[a].place = {.index = 7, .sub = 0, .term = 1};
-  s[b].place = {.index = 7, .sub = 0, .term = 2};
+  s[a].log_position = {.index = 7, .index_in_entry = 0, .term = 1};
+  s[b].log_position = {.index = 7, .index_in_entry = 0, .term = 2};
   HoldAtTheEnd(&s, "n1", s.TagOf(b));
   const CheckResult result = Judge(Check::kLostAcks, s.history);
   ExpectFound(result, "lost-ack");
-  EXPECT_EQ(result.findings[0].victim_op, a);
+  EXPECT_EQ(result.findings[0].missed_write, a);
 }
 
 TEST(LostAcks, FinalStateIsIgnoredUntilReplicasAreQuiescent) {
@@ -562,23 +568,26 @@ TEST(AtMostOnce, VersionReappearingLaterInTheLogIsADuplicateApply) {
   const OpIndex r = s.Get("k", s.TagOf(b), 5, 6);
   const OpIndex again = s.Get("k", s.TagOf(a), 7, 8);
   s[a].attempts = 2;
-  s[a].place = {.index = 1, .sub = 0, .term = 1};
-  s[b].place = {.index = 2, .sub = 0, .term = 1};
-  s[r].place = {.index = 2, .sub = ReportedLogPosition::kAfterAll, .term = 1};
-  s[again].place = {
-      .index = 3, .sub = ReportedLogPosition::kAfterAll, .term = 1};
+  s[a].log_position = {.index = 1, .index_in_entry = 0, .term = 1};
+  s[b].log_position = {.index = 2, .index_in_entry = 0, .term = 1};
+  s[r].log_position = {.index = 2,
+                       .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                       .term = 1};
+  s[again].log_position = {.index = 3,
+                           .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                           .term = 1};
   ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
   // A later epoch proves it too, but not for a local read.
-  s[again].place.index =
+  s[again].log_position.index =
       (std::uint64_t{4} << ReportedLogPosition::kEntryBits) + 1;
   ExpectFound(Judge(Check::kAtMostOnce, s.history), "duplicate-apply");
   s[again].read_delivered = ReadLevel::kLocal;
   EXPECT_TRUE(Judge(Check::kAtMostOnce, s.history).holds());
   // With a smaller log index it is only a stale read.
-  s[again].place.index = 1;
+  s[again].log_position.index = 1;
   EXPECT_TRUE(Judge(Check::kAtMostOnce, s.history).holds());
   // And a request sent once cannot have been applied twice.
-  s[again].place.index = 3;
+  s[again].log_position.index = 3;
   s[a].attempts = 1;
   EXPECT_EQ(Judge(Check::kAtMostOnce, s.history).status,
             CheckStatus::kNotApplicable);
@@ -618,7 +627,7 @@ TEST(Staleness, AgeIsMeasuredInTimeAndVersions) {
   const auto ages = MeasureAges(HistoryIndex(s.history));
   ASSERT_EQ(ages.size(), 1u);
   EXPECT_EQ(ages[0].ns, 30 * kMs);
-  EXPECT_EQ(ages[0].versions, 2u);
+  EXPECT_EQ(ages[0].versions_behind, 2u);
 }
 
 TEST(Staleness, ReadOlderThanTheBoundIsAViolation) {
@@ -795,12 +804,12 @@ TEST(HistoryIndex, FindsSmallAndLargeIdsAndDetectsDuplicates) {
     s[s.Put("k", 1, 2)].op_id = 1;
     s[s.Put("k", 3, 4)].op_id = id;
     const HistoryIndex index(s.history);
-    EXPECT_EQ(index.ById(id), 1u);
-    EXPECT_EQ(index.ById(id + 1), kNoOp);
+    EXPECT_EQ(index.FindOpById(id), 1u);
+    EXPECT_EQ(index.FindOpById(id + 1), kNoOp);
     EXPECT_FALSE(index.has_duplicate_ids());
     HistoryBuilder twice = s;
     twice[twice.Put("k", 5, 6)].op_id = id;
-    EXPECT_EQ(HistoryIndex(twice.history).ById(id), 1u);
+    EXPECT_EQ(HistoryIndex(twice.history).FindOpById(id), 1u);
     EXPECT_TRUE(HistoryIndex(twice.history).has_duplicate_ids());
   }
 }

@@ -76,12 +76,13 @@ TEST(Statistics, DifferencesArePairedBySeed) {
   const Comparison c = TwoEngines();
   // The seeds differ more than the designs, but the difference is still found.
   const Difference d = DifferenceOf(c.cells[1], c.cells[0], Measure::kWriteP99);
-  EXPECT_TRUE(d.clear());
+  EXPECT_TRUE(d.is_significant());
   EXPECT_EQ(d.low, -500);  // 5 against 10 ms, in per mille
   EXPECT_EQ(d.high, -294);
+  EXPECT_FALSE(DifferenceOf(c.cells[0], c.cells[0], Measure::kWriteP99)
+                   .is_significant());
   EXPECT_FALSE(
-      DifferenceOf(c.cells[0], c.cells[0], Measure::kWriteP99).clear());
-  EXPECT_FALSE(DifferenceOf(c.cells[1], c.cells[0], Measure::kReadP99).known);
+      DifferenceOf(c.cells[1], c.cells[0], Measure::kReadP99).has_value);
 }
 
 TEST(Measures, ValuesAreRoundedToThreeSignificantDigits) {
@@ -285,8 +286,9 @@ TEST(ComparisonTable, OmitsReadAvailabilityIfARunAttemptedNoReads) {
   Comparison c = TwoEngines();
   SetAll(Measure::kReadAvailability, 1'000'000, &c.cells[0]);
   c.cells[0].runs[5].reads_blocked = true;
-  EXPECT_EQ(SummarizeMeasure(c.cells[0], Measure::kReadAvailability).figure,
-            kNoValue);
+  EXPECT_EQ(
+      SummarizeMeasure(c.cells[0], Measure::kReadAvailability).ranking_value,
+      kNoValue);
 }
 
 // Every measure has arbitrary values, and some designs fail some checks.
@@ -325,7 +327,7 @@ TEST(YearlyEstimate, DowntimeIncludesFailoversAndOverlappingFailures) {
   FailureRates rates;
   ASSERT_EQ(ParseRates("failures=4, repair=1h, disks=2%, rebuild=6h", &rates),
             "");
-  EXPECT_DOUBLE_EQ(rates.disks, 0.02);
+  EXPECT_DOUBLE_EQ(rates.disk_losses_per_year, 0.02);
   // One node: each failure stops it until it is repaired.
   const YearlyEstimate one =
       EstimateYear(rates, {.nodes = 1, .tolerated_failures = 0, .copies = 1});

@@ -542,14 +542,15 @@ TEST(WorkloadChecks, SequenceDiagramEndsAtTheViolation) {
   CallSequence calls(DataType::kEcho);
   calls.Log("n1", "up").Ask("echo", "'echo':1", "'echo':2").Log("n1", "later");
   const Finding finding = calls.FirstFinding();
-  const ReportSequence sequence = SequenceOf(calls.history, &finding, {});
+  const ReportSequence sequence =
+      BuildMessageSequence(calls.history, &finding, {});
   EXPECT_EQ(sequence.lanes, (std::vector<std::string>{"c1", "n1"}));
   ASSERT_EQ(sequence.rows.size(), 3u);
-  EXPECT_FALSE(sequence.rows[0].marked);
-  EXPECT_TRUE(sequence.rows[2].marked);
+  EXPECT_FALSE(sequence.rows[0].in_proof);
+  EXPECT_TRUE(sequence.rows[2].in_proof);
   EXPECT_EQ(sequence.until_ns, 20 * kOneMs);
   EXPECT_EQ(sequence.logs.at(0).line_count, 1u);
-  EXPECT_TRUE(SequenceOf(History(), nullptr, {}).rows.empty());
+  EXPECT_TRUE(BuildMessageSequence(History(), nullptr, {}).rows.empty());
 }
 
 }  // namespace

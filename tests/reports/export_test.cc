@@ -207,8 +207,8 @@ TEST(PerfettoTrace, HasTracksForFaultsNodesClientsAndLoad) {
 TEST(PerfettoTrace, HandlesNegativeTimesRejectionsAndOmissionNotes) {
   RunReport report = SampleReport(20);
   report.roles[0].from_ns = -1000;
-  report.operations[0].refused = true;
-  report.left_out = "No scans.";
+  report.operations[0].cas_refused = true;
+  report.omitted_data_note = "No scans.";
   report.operations[1].multi_key = true;
   report.operations[1].key = 0;
   report.call_texts = {{"transaction reads k1", "read k1 = v7"}};

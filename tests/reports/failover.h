@@ -23,7 +23,7 @@ inline History AsyncFailover() {
     op.key = key;
     op.written_digest = id * 7;
     op.node = node;
-    op.place = place;
+    op.log_position = place;
     const auto seq = [](std::int64_t ms) {
       return static_cast<std::uint64_t>(ms);
     };
@@ -31,11 +31,14 @@ inline History AsyncFailover() {
     h.Complete(i, Outcome::kOk, {seq(return_ms), return_ms * kMs});
     return i;
   };
-  add(871, 2, OpKind::kPut, 7040, 7051, n2, {.index = 40, .sub = 0, .term = 4});
-  add(902, 3, OpKind::kPut, 7095, 7108, n2, {.index = 41, .sub = 0, .term = 4});
-  const OpIndex get =
-      add(911, 6, OpKind::kGet, 7404, 7412, n4,
-          {.index = 40, .sub = ReportedLogPosition::kAfterAll, .term = 5});
+  add(871, 2, OpKind::kPut, 7040, 7051, n2,
+      {.index = 40, .index_in_entry = 0, .term = 4});
+  add(902, 3, OpKind::kPut, 7095, 7108, n2,
+      {.index = 41, .index_in_entry = 0, .term = 4});
+  const OpIndex get = add(911, 6, OpKind::kGet, 7404, 7412, n4,
+                          {.index = 40,
+                           .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                           .term = 5});
   h.op(get).observed_tag = 871;
   h.op(get).found = true;
   h.op(get).observed_digest = 871 * 7;

@@ -117,7 +117,7 @@ class Recorder {
       }
     }
     std::erase_if(out_.history.ops, [](const ForeignOp& op) {
-      return op.unknown && op.kind == ForeignKind::kRead;
+      return op.outcome_unknown && op.kind == ForeignKind::kRead;
     });
     return std::move(out_);
   }
@@ -142,7 +142,7 @@ class Recorder {
                           : ForeignKind::kCas;
     if (op.kind != ForeignKind::kRead) op.value = NewValue();
     op.process = static_cast<std::uint32_t>(client - clients_.data());
-    op.call = time_;
+    op.call_seq = time_;
     op.call_line = static_cast<std::uint32_t>(time_);
     client->op = static_cast<OpIndex>(out_.history.ops.size());
     client->stage = 1;
@@ -169,9 +169,9 @@ class Recorder {
   void Return(Client* client) {
     ForeignOp& op = out_.history.ops[client->op];
     client->stage = 0;
-    op.unknown = recipe_.unknown && client->op != out_.guilty &&
-                 op.kind != ForeignKind::kRead && Draw(&rng_, 8) == 0;
-    op.ret = op.unknown ? ForeignOp::kNever : time_;
+    op.outcome_unknown = recipe_.unknown && client->op != out_.guilty &&
+                         op.kind != ForeignKind::kRead && Draw(&rng_, 8) == 0;
+    op.return_seq = op.outcome_unknown ? ForeignOp::kNever : time_;
     op.ret_line = static_cast<std::uint32_t>(time_);
   }
 
@@ -185,7 +185,7 @@ class Recorder {
 };
 
 bool LegalInSomeOrder(const ForeignHistory& history) {
-  RegisterModel model(history.initial, "");
+  RegisterModel model(history.initial_value, "");
   std::vector<SearchOp> ops;
   for (const ForeignOp& op : history.ops) {
     const ActionId action = op.kind == ForeignKind::kRead ? model.Read(op.value)
@@ -193,9 +193,9 @@ bool LegalInSomeOrder(const ForeignHistory& history) {
                                 ? model.Write(op.value)
                                 : model.Cas(op.expected, op.value);
     ops.push_back({.action = action,
-                   .call = op.call,
-                   .ret = op.ret,
-                   .optional = op.unknown});
+                   .call = op.call_seq,
+                   .ret = op.return_seq,
+                   .outcome_unknown = op.outcome_unknown});
   }
   return BruteForceLegal(&model, ops, kInitialState);
 }

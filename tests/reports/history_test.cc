@@ -32,11 +32,13 @@ History Everything() {
   s[put].write_delivered = WriteLevel::kLocal;
   s[put].attempts = 3;
   s[put].node = s.history.InternName("n1");
-  s[put].place = {.index = 9, .sub = 1, .term = 2};
+  s[put].log_position = {.index = 9, .index_in_entry = 1, .term = 2};
   const OpIndex get = s.Get(Slice("\xff\x00key", 5), s.TagOf(put), 3, 4);
   s[get].read_requested = ReadLevel::kStrong;
   s[get].read_delivered = ReadLevel::kLease;
-  s[get].place = {.index = 9, .sub = ReportedLogPosition::kAfterAll, .term = 2};
+  s[get].log_position = {.index = 9,
+                         .index_in_entry = ReportedLogPosition::kEndOfEntry,
+                         .term = 2};
   s.Delete("quote\"\n\\", 5, 0);
   const OpIndex failed = s.Cas("k", s.TagOf(put), 6, 7);
   s[failed].outcome = Outcome::kFail;

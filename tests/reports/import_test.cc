@@ -222,7 +222,7 @@ TEST(JepsenEdn, TransactionsWithDifferentKeyFieldsAreIndependent) {
         key, " :value [[:read :x 0]]}");
   };
   const ImportOptions zero{.model = ForeignModel::kMultiRegister,
-                           .initial = "0"};
+                           .initial_value = "0"};
   EXPECT_EQ(Verdict(ImportJepsenEdn(text("2"), zero)), kLegal);
   EXPECT_EQ(Verdict(ImportJepsenEdn(text("1"), zero)), kIllegal);
 }
@@ -235,7 +235,7 @@ TEST(UntestedChecks, ImportedHistoryNeedsBothReadsAndWritesToPass) {
       "{:process 0 :type :invoke :f :read :value nil}"
       "{:process 0 :type :ok :f :read :value 3}";
   EXPECT_EQ(OfEdn(write), kNotTested);
-  EXPECT_EQ(Verdict(ImportJepsenEdn(read, {.initial = "3"})), kNotTested);
+  EXPECT_EQ(Verdict(ImportJepsenEdn(read, {.initial_value = "3"})), kNotTested);
   EXPECT_EQ(OfEdn(write + read), kLegal);
   EXPECT_EQ(OfEdn(read), kIllegal);
 }
@@ -267,7 +267,7 @@ TEST(JepsenEdn, IndeterminateWriteMayTakeEffectLateOrNever) {
       "{:process 1 :type :ok :f :read :value 0}"
       "{:process 1 :type :invoke :f :read :value nil}"
       "{:process 1 :type :ok :f :read :value 3}";
-  const ImportOptions zero{.initial = "0"};
+  const ImportOptions zero{.initial_value = "0"};
   EXPECT_EQ(Verdict(ImportJepsenEdn(text, zero)), kLegal);
   EXPECT_EQ(
       Verdict(ImportJepsenEdn(text + "{:process 1 :type :invoke :f :read}"
@@ -338,7 +338,7 @@ TEST(JepsenEdn, InitialRegisterValueIsNilUnlessConfigured) {
       "{:process 1 :type :invoke :f :read :value nil}"
       "{:process 1 :type :ok :f :read :value 0}";
   EXPECT_EQ(OfEdn(text), kIllegal);
-  EXPECT_EQ(Verdict(ImportJepsenEdn(text, {.initial = "0"})), kNotTested);
+  EXPECT_EQ(Verdict(ImportJepsenEdn(text, {.initial_value = "0"})), kNotTested);
 }
 
 TEST(Import, WriteInvokedWithNilCausesNoFalseViolation) {
@@ -364,7 +364,7 @@ TEST(JepsenEdn, AcceptsNonNumericProcessIds) {
       {});
   ASSERT_TRUE(history.ok()) << history.status();
   EXPECT_EQ(history->ops.size(), 1u);
-  EXPECT_EQ(history->left_out.failed, 1u);
+  EXPECT_EQ(history->skipped_ops.failed, 1u);
   ASSERT_EQ(history->nemesis.size(), 1u);
   EXPECT_EQ(history->nemesis[0].name, "start-partition");
   EXPECT_EQ(history->nemesis[0].detail, "[:n1]");
@@ -405,7 +405,7 @@ TEST(JepsenJson, NullEqualsNilAndIntegersEqualWholeFloats) {
          {"process": 0, "type": "ok", "f": "cas"}
          {"process": 0, "type": "invoke", "f": "read"}
          {"process": 0, "type": "ok", "f": "read", "value": 1.0})",
-          {.initial = "null"})),
+          {.initial_value = "null"})),
       kLegal);
 }
 
@@ -417,7 +417,7 @@ TEST(JepsenJson, AllNotationsOfAWholeNumberAreEqual) {
          {"process": 0, "type": "ok", "f": "write"}
          {"process": 0, "type": "invoke", "f": "read"}
          {"process": 0, "type": "ok", "f": "read", "value": 1e2})",
-                {.initial = "0.0"})),
+                {.initial_value = "0.0"})),
             kLegal);
 }
 

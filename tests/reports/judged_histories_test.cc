@@ -80,7 +80,8 @@ absl::StatusOr<ForeignHistory> Import(const Judged& judged,
   ImportOptions options;
   EXPECT_TRUE(ParseForeignModel(judged.model, &options.model));
   // Knossos starts these registers as 0, and its file does not say so.
-  if (options.model == ForeignModel::kMultiRegister) options.initial = "0";
+  if (options.model == ForeignModel::kMultiRegister)
+    options.initial_value = "0";
   const std::string file = judged.file;
   if (file.find(".log") != std::string::npos) {
     return ImportJepsenLog(text, options);

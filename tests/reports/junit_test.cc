@@ -23,7 +23,7 @@ bool Has(const std::string& text, const std::string& word) {
 JUnitCase Failed(const std::string& name) {
   JUnitCase c;
   c.name = name;
-  c.group = "wringer";
+  c.class_name = "wringer";
   c.failure = "it broke";
   c.failure_type = "safety/lost-ack";
   c.failure_text = "line one\nline two";
@@ -35,7 +35,7 @@ TEST(JUnit, CountsFailedAndSkippedCases) {
   suite.cases = {Failed("a"), {}, {}};
   suite.cases[1].name = "b";
   suite.cases[2].name = "c";
-  suite.cases[2].skipped = "no run within the budget";
+  suite.cases[2].skip_reason = "no run within the budget";
   const std::string xml = JUnitXml(suite);
   EXPECT_TRUE(Has(xml, "tests=\"3\" failures=\"1\" errors=\"0\" skipped=\"1\""))
       << xml;

@@ -43,7 +43,7 @@ Held Version(const History& history, Tag tag) {
 }
 
 bool Apply(const History& history, const Operation& op, Held* held) {
-  if (op.Observes()) {
+  if (op.ObservesVersion()) {
     const Held seen{op.observed_tag, op.found, op.observed_digest};
     if (!held->Same(seen, op.tag_known)) return false;
     if (op.kind != OpKind::kCas) return true;
@@ -154,7 +154,7 @@ class Generator {
     std::uint64_t place = 0;
     for (const OpIndex i : order) {
       Operation& op = sketch_[i];
-      op.place = {.index = ++place, .sub = 0, .term = 1};
+      op.log_position = {.index = ++place, .index_in_entry = 0, .term = 1};
       Answer(&op, &held);
     }
   }
@@ -178,7 +178,7 @@ class Generator {
     op->outcome = Outcome::kUnknown;
     op->return_seq = kNeverSeq;
     op->cas_succeeded = false;
-    if (!happens) op->place = {};
+    if (!happens) op->log_position = {};
   }
 
   void Spoil() {
@@ -229,16 +229,16 @@ void Judge(const History& history, bool spoilt, bool legal, bool tags) {
   const HistoryIndex index(history);
   const OpSpan ops = index.OpsOnKey(0);
   const LogOrderVerdict place = CheckLogOrder(index, ops);
-  if (place == LogOrderVerdict::kProof) {
+  if (place == LogOrderVerdict::kLegal) {
     ASSERT_TRUE(legal);
   }
   if (tags && !spoilt) {
-    ASSERT_EQ(place, LogOrderVerdict::kProof);
+    ASSERT_EQ(place, LogOrderVerdict::kLegal);
   }
   const ZoneVerdict zones = ZoneChecker(index).Check(0, ops);
   if (tags) {
     ASSERT_TRUE(zones.applicable);
-    ASSERT_EQ(zones.conflicts == 0, legal);
+    ASSERT_EQ(zones.conflict_count == 0, legal);
   }
   const SearchVerdict wanted =
       legal ? SearchVerdict::kLegal : SearchVerdict::kIllegal;

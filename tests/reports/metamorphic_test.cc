@@ -102,7 +102,7 @@ bool MakeStale(Rng* rng, History* history) {
     const auto w = static_cast<OpIndex>(Below(rng, history->size()));
     Operation& read = history->op(r);
     const Operation& write = history->op(w);
-    if (read.kind != OpKind::kGet || !read.Observes()) continue;
+    if (read.kind != OpKind::kGet || !read.ObservesVersion()) continue;
     if (write.kind != OpKind::kPut || write.key != read.key) continue;
     if (!write.WriteAcknowledged()) continue;
     for (const Operation& newer : history->ops()) {
@@ -142,7 +142,7 @@ TEST(Metamorphic, DroppingReadsOrWideningIntervalsKeepsLinearizability) {
     const History history = Correct(&rng, 5, 120, 2);
     ASSERT_TRUE(Linearizable(history));
     ASSERT_TRUE(Linearizable(Without(history, [&](const Operation& op) {
-      return op.Observes() && Below(&rng, 2) == 0;
+      return op.ObservesVersion() && Below(&rng, 2) == 0;
     })));
     History wider = history;
     for (OpIndex i = 0; i < wider.size(); ++i) {

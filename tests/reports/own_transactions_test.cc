@@ -36,7 +36,7 @@ struct Txns {
     };
     for (const Read& read : reads) {
       access(read.key).reads = true;
-      access(read.key).seen = read.seen;
+      access(read.key).observed_tag = read.seen;
     }
     for (const Write& write : writes) {
       access(write.key).writes = true;
@@ -190,7 +190,8 @@ TEST(Transactions, DetectsAStaleFencingTokenInAnIndeterminateWrite) {
   Transaction writer{.op_id = 1};
   writer.accesses = {{.key = key, .writes = true, .number = 3}};
   Transaction reader{.op_id = 2};
-  reader.accesses = {{.key = key, .reads = true, .seen = 1, .number = 2}};
+  reader.accesses = {
+      {.key = key, .reads = true, .observed_tag = 1, .number = 2}};
   h.CompleteTxn(h.CallTxn(writer, {1, 0}), Outcome::kUnknown, {2, 0});
   h.CompleteTxn(h.CallTxn(reader, {3, 0}), Outcome::kOk, {4, 0});
   EXPECT_EQ(KindsOf(CheckFencing(h)), "stale-holder");
@@ -209,7 +210,7 @@ TEST(Transactions, DetectsAWriteWithAStaleFencingToken) {
       txn.accesses = {{.key = key,
                        .reads = true,
                        .writes = true,
-                       .seen = last,
+                       .observed_tag = last,
                        .replaced = last,
                        .number = before}};
       history.CompleteTxn(history.CallTxn(txn, {op, 0}), Outcome::kOk, {op, 0});

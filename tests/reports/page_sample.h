@@ -53,9 +53,9 @@ inline void AddScene(RunReport* r) {
   constexpr std::int64_t kTrip = 90'000;  // ns
   r->scene_from_ns = r->stories[0].from_ns;
   r->scene_to_ns = r->stories[0].to_ns;
-  r->scene.parties = {"n1", "n2", "n3"};
+  r->scene.participants = {"n1", "n2", "n3"};
   for (std::uint32_t client = 1; client <= r->clients; ++client) {
-    r->scene.parties.push_back(absl::StrCat("c", client));
+    r->scene.participants.push_back(absl::StrCat("c", client));
   }
   std::uint64_t index = 0;
   for (const ReportOperation& op : r->operations) {
@@ -68,7 +68,7 @@ inline void AddScene(RunReport* r) {
                          SceneMessage::Kind kind, std::uint64_t first) {
       r->scene.messages.push_back({.sent_ns = op.call_ns + after,
                                    .end_ns = op.call_ns + after + kTrip,
-                                   .first = first,
+                                   .subject_id = first,
                                    .count = 1,
                                    .from = from,
                                    .to = to,
@@ -119,7 +119,7 @@ inline RunReport SampleReport(std::size_t operations) {
     op.key = i % 2;
     op.node = 1;
     op.kind = i % 3 == 0 ? ReportOperation::kPut : ReportOperation::kGet;
-    op.seen = op.kind == ReportOperation::kGet ? i : 0;
+    op.observed_version = op.kind == ReportOperation::kGet ? i : 0;
     if (i == operations / 3) op.outcome = ReportOperation::kUnknown;
     r.operations.push_back(op);
   }
@@ -139,7 +139,7 @@ inline RunReport SampleReport(std::size_t operations) {
                       .effect = kHostile,
                       .masked = "",
                       .title = "n2 crashes",
-                      .past = "n2 crashed",
+                      .past_tense_title = "n2 crashed",
                       .nodes = {1},
                       .outcome = kHostile});
   if (operations < 100) return r;

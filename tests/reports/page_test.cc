@@ -87,16 +87,16 @@ TEST(Gallery, EachScenarioIsListedUnderExactlyOneTopic) {
        .name = "Lost <b>",
        .about = {},
        .tags = {"gallery", "durability"},
-       .shows = "safety/lost-ack",
+       .shown_violation = "safety/lost-ack",
        .command = "run a",
-       .page = "a.html"},
+       .page_url = "a.html"},
       {.path = "gallery/b.toml",
        .name = "Moved",
        .about = {},
        .tags = {"gallery", "durability", "shards"},
-       .shows = {},
+       .shown_violation = {},
        .command = "run b",
-       .page = {}}};
+       .page_url = {}}};
   const std::string page = GalleryPage(items);
   EXPECT_TRUE(absl::StrContains(page, "<a href=\"a.html\">Lost &lt;b&gt;</a>"));
   EXPECT_EQ(Occurrences(page, "<li><h3>"), 2u);
@@ -137,12 +137,12 @@ TEST(ShortenReport, KeepsTheLastOperationsOfALongFailure) {
   RunReport report = SampleReport(3'000);
   report.stories[0].from_ns = 0;
   report.stories[0].to_ns = report.end_ns;
-  EXPECT_GE(Shorten(report, 100, 0).operations.size(), 100u);
+  EXPECT_GE(ShortenReport(report, 100, 0).operations.size(), 100u);
 }
 
 TEST(ShortenReport, KeepsOperationsThatTheExplanationRefersTo) {
   const RunReport report = SampleReport(3'000);
-  const RunReport shorter = Shorten(report, 100, 0);
+  const RunReport shorter = ShortenReport(report, 100, 0);
   EXPECT_LT(shorter.operations.size(), 200u);
   ASSERT_EQ(shorter.stories.size(), 1u);
   for (std::size_t i = 0; i < report.stories[0].steps.size(); ++i) {

@@ -24,9 +24,10 @@ std::vector<CheckResult> Results(const History& history) {
 TEST(CheckLabels, PassAndFailLabelsDiffer) {
   for (const CheckResult& check : Results(AsyncFailover())) {
     const CheckLabels labels = CheckLabelsOf(check);
-    EXPECT_NE(labels.violated, labels.held) << check.id;
-    EXPECT_NE(labels.violated, labels.property) << check.id;
-    EXPECT_FALSE(labels.violated.starts_with("no ")) << labels.violated;
+    EXPECT_NE(labels.violated_text, labels.held_text) << check.id;
+    EXPECT_NE(labels.violated_text, labels.property) << check.id;
+    EXPECT_FALSE(labels.violated_text.starts_with("no "))
+        << labels.violated_text;
     EXPECT_FALSE(labels.property.starts_with("no ")) << labels.property;
   }
 }
@@ -34,12 +35,12 @@ TEST(CheckLabels, PassAndFailLabelsDiffer) {
 TEST(CheckLabels, UnknownCheckGetsAGenericFailureLabel) {
   CheckResult check;
   check.name = "snapshot isolation";
-  EXPECT_EQ(CheckLabelsOf(check).violated, "snapshot isolation violated");
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "snapshot isolation violated");
   check.name = "strict serializable";
-  EXPECT_EQ(CheckLabelsOf(check).violated, "not strict serializable");
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "not strict serializable");
   check.name = "latency";
-  check.is_limit = true;
-  EXPECT_EQ(CheckLabelsOf(check).violated, "latency too high");
+  check.is_performance_limit = true;
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "latency too high");
 }
 
 TEST(CheckLabels, FailureLabelComesFromTheFirstFinding) {
@@ -47,18 +48,18 @@ TEST(CheckLabels, FailureLabelComesFromTheFirstFinding) {
   check.name = "queue";
   check.findings.emplace_back().kind = "duplicate-apply";
   check.findings.emplace_back().kind = "lost-ack";
-  EXPECT_EQ(CheckLabelsOf(check).violated, "element dequeued twice");
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "element dequeued twice");
 
   check.name = "converges";
   check.id = "convergence";
   check.findings[0].kind = "late-convergence";
-  EXPECT_EQ(CheckLabelsOf(check).violated, "did not converge in time");
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "did not converge in time");
   check.findings[0].kind = "divergence";
-  EXPECT_EQ(CheckLabelsOf(check).violated, "replicas differ");
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "replicas differ");
 
   check.id = "lost-acks";
   check.findings[0].kind = "stale-read";
-  EXPECT_EQ(CheckLabelsOf(check).violated, "acknowledged writes missed");
+  EXPECT_EQ(CheckLabelsOf(check).violated_text, "acknowledged writes missed");
 }
 
 TEST(Render, CheckResultLinesMatchGoldenText) {

@@ -27,7 +27,7 @@ struct Written {
   OpIndex Put(Slice key, std::uint64_t call, std::uint64_t ret,
               std::uint64_t index) {
     const OpIndex op = s.Put(key, call, ret);
-    s[op].place = {.index = index, .sub = 0, .term = 1};
+    s[op].log_position = {.index = index, .index_in_entry = 0, .term = 1};
     return op;
   }
 
@@ -99,7 +99,7 @@ TEST(Scans, LaterDeleteDoesNotExplainAMissingRow) {
   Written w;
   w.Scan({w.a2}, 4, ReadLevel::kStrong, 16);
   const OpIndex later = w.s.Delete("b", 30, 31);
-  w.s[later].place = {.index = 5, .sub = 0, .term = 1};
+  w.s[later].log_position = {.index = 5, .index_in_entry = 0, .term = 1};
   EXPECT_NE(KindOf(w.Judge()), "");
 }
 
@@ -152,9 +152,9 @@ TEST(Scans, RowsFromDifferentPointsInTimeAreATornScan) {
 TEST(Scans, LaterDeleteBesideAnOldRowIsATornScan) {
   Written w;
   const OpIndex gone = w.s.Delete("b", 14, 15);
-  w.s[gone].place = {.index = 5, .sub = 0, .term = 1};
-  w.s[w.b1].place.index = 1;
-  w.s[w.a1].place.index = 2;
+  w.s[gone].log_position = {.index = 5, .index_in_entry = 0, .term = 1};
+  w.s[w.b1].log_position.index = 1;
+  w.s[w.a1].log_position.index = 2;
   w.Scan({w.a1}, 3);  // b is missing, though a is old
   EXPECT_EQ(KindOf(w.Judge()), "torn-scan");
 }
@@ -187,12 +187,12 @@ TEST(Scans, RowThatWasNeverWrittenIsAPhantom) {
 TEST(Scans, MovedKeyMayShowItsValueFromBeforeTheShardMove) {
   Written w;
   const std::uint64_t moved = std::uint64_t{5} << 40;
-  w.s[w.b2].place.index = moved | 2;
+  w.s[w.b2].log_position.index = moved | 2;
   w.Scan({w.a1, w.b1}, 1);
   w.s.history.scan(0).parts[0].keys = {{"a", "b", 0}, {"b", "", 5}};
   EXPECT_EQ(KindOf(w.Judge()), "");
   Written torn;
-  torn.s[torn.b2].place.index = moved | 2;
+  torn.s[torn.b2].log_position.index = moved | 2;
   torn.Scan({torn.a2, torn.b1}, 1);
   torn.s.history.scan(0).parts[0].keys = {{"a", "b", 0}, {"b", "", 5}};
   EXPECT_EQ(KindOf(torn.Judge()), "torn-scan");
@@ -203,8 +203,8 @@ TEST(Scans, MovedKeyMayShowItsValueFromBeforeTheShardMove) {
 TEST(Scans, LaggingReplicaMayReturnStateFromBeforeShardMoves) {
   const auto scan = [](std::uint64_t at, ReadLevel level) {
     Written w;
-    w.s[w.b2].place.index = std::uint64_t{3} << 40 | 7;
-    w.s[w.a2].place.index = std::uint64_t{3} << 40 | 9;
+    w.s[w.b2].log_position.index = std::uint64_t{3} << 40 | 7;
+    w.s[w.a2].log_position.index = std::uint64_t{3} << 40 | 9;
     w.Scan({w.a1, w.b2}, at, level, 16);
     w.s.history.scan(0).parts[0].keys = {{"a", "", 5}};
     return KindOf(w.Judge());

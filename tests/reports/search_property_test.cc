@@ -30,7 +30,7 @@ std::vector<SearchOp> RandomRegisterOps(Rng* rng, RegisterModel* model) {
         op.action = model->Read(value);
         break;
       case 3:
-        op.action = model->ReadOther(value);
+        op.action = model->ReadAnyExcept(value);
         break;
       case 4:
       case 5:
@@ -40,11 +40,11 @@ std::vector<SearchOp> RandomRegisterOps(Rng* rng, RegisterModel* model) {
       default:
         op.action = model->Cas(value, Below(rng, values));
     }
-    op.source = static_cast<std::uint32_t>(i);
+    op.source_id = static_cast<std::uint32_t>(i);
     op.call = Below(rng, span);
     op.ret = op.call + Below(rng, 4);
-    op.optional = Below(rng, 4) == 0;
-    if (op.optional) op.ret = SearchOp::kNever;
+    op.outcome_unknown = Below(rng, 4) == 0;
+    if (op.outcome_unknown) op.ret = SearchOp::kNever;
   }
   return ops;
 }
@@ -62,10 +62,10 @@ std::vector<SearchOp> RandomAppendOps(Rng* rng, AppendModel* model) {
     } else {
       op.action = model->Get(kTexts[Below(rng, 6)]);
     }
-    op.source = static_cast<std::uint32_t>(i);
+    op.source_id = static_cast<std::uint32_t>(i);
     op.call = Below(rng, 12);
     op.ret = op.call + Below(rng, 5);
-    op.optional = Below(rng, 4) == 0;
+    op.outcome_unknown = Below(rng, 4) == 0;
   }
   return ops;
 }
@@ -86,7 +86,7 @@ void ExpectEnginesAgree(SequentialModel* model,
   if (legal) return;
   // Both stop at the end of the shortest illegal prefix.
   ASSERT_EQ(depth.failed_time, breadth.failed_time);
-  ASSERT_EQ(depth.failed_source, breadth.failed_source);
+  ASSERT_EQ(depth.failed_source_id, breadth.failed_source_id);
   ASSERT_EQ(depth.states, breadth.states);
 }
 
@@ -97,13 +97,14 @@ void ExpectShrunkStillFails(SequentialModel* model,
   const SearchResult failure = Search(model, ops, initial, {});
   const Counterexample shrunk = ShrinkFailure(model, ops, initial, failure, {});
   ASSERT_LE(shrunk.ops.size(), ops.size());
-  ASSERT_FALSE(shrunk.initial.empty());
-  for (const StateId state : shrunk.initial) {
+  ASSERT_FALSE(shrunk.initial_states.empty());
+  for (const StateId state : shrunk.initial_states) {
     ASSERT_FALSE(BruteForceLegal(model, shrunk.ops, state));
   }
-  const bool kept = std::any_of(
-      shrunk.ops.begin(), shrunk.ops.end(),
-      [&](const SearchOp& o) { return o.source == failure.failed_source; });
+  const bool kept =
+      std::any_of(shrunk.ops.begin(), shrunk.ops.end(), [&](const SearchOp& o) {
+        return o.source_id == failure.failed_source_id;
+      });
   ASSERT_TRUE(kept);
 }
 
@@ -162,7 +163,7 @@ TEST(LinearizabilitySearch, ReadMissingAnAckedAppendIsRefutedQuickly) {
           "x " + std::to_string(client) + " " + std::to_string(round) + " y";
       SearchOp op{.call = 1000 * round + client,
                   .ret = 1000 * round + 500 + client,
-                  .source = round * kClients + client};
+                  .source_id = round * kClients + client};
       if (client % 2 == 1) {
         const bool late = round + 1 == kRounds && client == 31;
         op.action = model.Get(late ? seen_by_late : text);
@@ -179,7 +180,7 @@ TEST(LinearizabilitySearch, ReadMissingAnAckedAppendIsRefutedQuickly) {
   const SearchResult result = Search(&model, ops, {kInitialState}, {});
   EXPECT_EQ(result.verdict, SearchVerdict::kIllegal);
   EXPECT_EQ(result.refutation, Refutation::kMissingWrite);
-  EXPECT_EQ(result.failed_source, (kRounds - 1) * kClients + 31);
+  EXPECT_EQ(result.failed_source_id, (kRounds - 1) * kClients + 31);
   EXPECT_LT(result.steps, 300'000u);
 }
 
@@ -196,7 +197,7 @@ TEST(LinearizabilitySearch, MixedPutsAndAppendsAreCheckedInFewSteps) {
     const std::uint64_t at = 100'000 + 1000 * i;  // it takes effect
     SearchOp op{.call = at - Below(&rng, longest),
                 .ret = at + Below(&rng, longest),
-                .source = i};
+                .source_id = i};
     const std::uint64_t kind = Below(&rng, 60);
     if (kind < 20) {
       op.action = model.Get(text);
@@ -221,12 +222,12 @@ TEST(LinearizabilitySearch, HandlesManyConcurrentOperations) {
       ops.push_back({.action = model.Write(i + 1),
                      .call = i,
                      .ret = 10000 + i,
-                     .source = i});
+                     .source_id = i});
     }
     ops.push_back({.action = model.Read(pending),
                    .call = 5000,
                    .ret = 5001,
-                   .source = pending});
+                   .source_id = pending});
     const std::vector<StateId> initial = {kInitialState};
     EXPECT_EQ(
         Search(&model, ops, initial, {}, SearchEngine::kDepthFirst).verdict,
@@ -242,7 +243,7 @@ TEST(LinearizabilitySearch, TooManyConcurrentOperationsAreUndecided) {
   }
   const SearchResult result = Search(&model, ops, {kInitialState}, {});
   EXPECT_EQ(result.verdict, SearchVerdict::kUndecided);
-  EXPECT_NE(result.stopped.find("2049"), std::string::npos);
+  EXPECT_NE(result.stop_reason.find("2049"), std::string::npos);
 }
 
 TEST(LinearizabilitySearch, ExhaustedBudgetNeverGivesAWrongVerdict) {
@@ -256,7 +257,7 @@ TEST(LinearizabilitySearch, ExhaustedBudgetNeverGivesAWrongVerdict) {
                                                    : model.Read(Below(&rng, 3)),
                      .call = call,
                      .ret = call + 15,
-                     .source = i});
+                     .source_id = i});
     }
     const SearchResult full = Search(&model, ops, {kInitialState}, {});
     const SearchResult small =
@@ -264,9 +265,9 @@ TEST(LinearizabilitySearch, ExhaustedBudgetNeverGivesAWrongVerdict) {
     const SearchResult again =
         Search(&model, ops, {kInitialState}, {.steps = 160, .bytes = 1 << 20});
     ASSERT_EQ(small.verdict, again.verdict);
-    ASSERT_EQ(small.stopped, again.stopped);
+    ASSERT_EQ(small.stop_reason, again.stop_reason);
     if (small.verdict == SearchVerdict::kUndecided) {
-      ASSERT_FALSE(small.stopped.empty());
+      ASSERT_FALSE(small.stop_reason.empty());
     } else {
       ASSERT_EQ(small.verdict, full.verdict);
     }

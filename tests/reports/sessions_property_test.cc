@@ -29,7 +29,8 @@ History Weak(Rng* rng) {
     free_at[client] = ret;
     if (Below(rng, 2) == 0) {
       const OpIndex w = s.Put(key, t, Below(rng, 8) == 0 ? 0 : ret);
-      if (places) s[w].place = {.index = t, .sub = 0, .term = 1};
+      if (places)
+        s[w].log_position = {.index = t, .index_in_entry = 0, .term = 1};
       continue;
     }
     const KeyId id = s.history.InternKey(key);
@@ -70,7 +71,7 @@ class Naive {
     return broken;
   }
 
-  bool Read(OpIndex i) const { return history_.op(i).Observes(); }
+  bool Read(OpIndex i) const { return history_.op(i).ObservesVersion(); }
 
  private:
   bool Wrote(OpIndex i) const { return history_.op(i).WriteAcknowledged(); }
@@ -84,7 +85,7 @@ class Naive {
   // `version`, which `step` wrote or saw, is newer than what `read` saw.
   bool Newer(OpIndex step, OpIndex version, OpIndex read) const {
     return history_.op(step).key == history_.op(read).key &&
-           OlderVersion(history_, Seen(read), version);
+           IsOlderVersion(history_, Seen(read), version);
   }
 
   const History& history_;

@@ -57,7 +57,7 @@ constexpr std::int64_t kMilli = HistoryBuilder::kMs;
 ServiceAvailability Served(const History& history, bool reads,
                            const LoadSpan& load = {}) {
   for (StreamAvailability& stream : MeasureAvailability(history, load)) {
-    if (stream.reads == reads) return std::move(stream.service);
+    if (stream.is_read_stream == reads) return std::move(stream.service);
   }
   ADD_FAILURE() << "nothing was called";
   return ServiceAvailability({}, load);
@@ -75,17 +75,18 @@ TEST(Availability, WorstWindowSlidesAndCanExcludeFaultPeriods) {
                       .effective = true});
   s.history.Seal();
   const ServiceAvailability writes = Served(s.history, false);
-  EXPECT_EQ(writes.Calls({0, 1000 * kMilli}).OkPerMillion(), 750000u);
+  EXPECT_EQ(writes.CountCalls({0, 1000 * kMilli}).OkPerMillion(), 750000u);
   // From the call after the last answer, at 341 ms, to the next answer.
   EXPECT_EQ(writes.longest_wait().from_ns, 350 * kMilli);
   EXPECT_EQ(writes.longest_wait().to_ns, 601 * kMilli);
-  EXPECT_EQ(writes.Worst(100 * kMilli, {})->available, 0u);
+  EXPECT_EQ(writes.WorstWindow(100 * kMilli, {})->availability_ppm, 0u);
   // Half of the calls before the fault, from 300 ms on, failed.
-  const auto outside = writes.Worst(100 * kMilli, FaultTimes(s.history));
+  const auto outside =
+      writes.WorstWindow(100 * kMilli, FaultIntervals(s.history));
   ASSERT_TRUE(outside);
   EXPECT_EQ(outside->from_ns, 300 * kMilli);
-  EXPECT_EQ(outside->available, 500000u);
-  EXPECT_FALSE(writes.Worst(1000 * kMilli, FaultTimes(s.history)));
+  EXPECT_EQ(outside->availability_ppm, 500000u);
+  EXPECT_FALSE(writes.WorstWindow(1000 * kMilli, FaultIntervals(s.history)));
 }
 
 TEST(Availability, OneResponsePerSecondDoesNotHideAnOutage) {
@@ -99,12 +100,12 @@ TEST(Availability, OneResponsePerSecondDoesNotHideAnOutage) {
   s.history.Seal();
   const ServiceAvailability writes = Served(s.history, false);
   EXPECT_EQ(writes.outages().size(), 5u);
-  const auto worst = writes.Worst(5000 * kMilli, {});
+  const auto worst = writes.WorstWindow(5000 * kMilli, {});
   ASSERT_TRUE(worst);
   EXPECT_GE(worst->from_ns, 3000 * kMilli);
   EXPECT_LE(worst->from_ns, 3050 * kMilli);
-  EXPECT_LE(worst->available, 60000u);
-  EXPECT_EQ(writes.TimeServed({0, 3000 * kMilli}), 1000000u);
+  EXPECT_LE(worst->availability_ppm, 60000u);
+  EXPECT_EQ(writes.TimeServedPpm({0, 3000 * kMilli}), 1000000u);
 }
 
 TEST(Availability, HungWriteCountsAsWriteDowntime) {
@@ -113,9 +114,12 @@ TEST(Availability, HungWriteCountsAsWriteDowntime) {
   s.Put("k", 500, 8500);
   for (std::uint64_t t = 0; t < 100; ++t) s.Get("k", 0, t * 100, t * 100 + 1);
   s.history.Seal();
-  EXPECT_EQ(Served(s.history, true).Worst(5000 * kMilli, {})->available,
-            1000000u);
-  EXPECT_EQ(Served(s.history, false).Worst(5000 * kMilli, {})->available, 0u);
+  EXPECT_EQ(
+      Served(s.history, true).WorstWindow(5000 * kMilli, {})->availability_ppm,
+      1000000u);
+  EXPECT_EQ(
+      Served(s.history, false).WorstWindow(5000 * kMilli, {})->availability_ppm,
+      0u);
 }
 
 TEST(Availability, ReadOutageThatBlocksAllClientsIsAlsoAWriteOutage) {
@@ -129,7 +133,7 @@ TEST(Availability, ReadOutageThatBlocksAllClientsIsAlsoAWriteOutage) {
   ASSERT_EQ(writes.outages().size(), 1u);
   EXPECT_EQ(writes.longest_wait().from_ns, 101 * kMilli);
   EXPECT_EQ(writes.longest_wait().to_ns, 602 * kMilli);
-  EXPECT_EQ(writes.Calls({0, 1000 * kMilli}).all, 12u);
+  EXPECT_EQ(writes.CountCalls({0, 1000 * kMilli}).all, 12u);
   // One write that succeeds shows that only the reads had an outage.
   s.Put("k", 110, 112);
   EXPECT_TRUE(Served(s.history, false).outages().empty());
@@ -180,8 +184,8 @@ TEST(Availability, IsMeasuredPerReplicaGroup) {
       s.history, {}, [&](KeyId key, std::int64_t) { return key + 1; });
   ASSERT_EQ(streams.size(), 2u);
   EXPECT_EQ(streams[0].group, 1u);
-  EXPECT_EQ(streams[0].service.Available({0, 1000 * kMilli}), 1000000u);
-  EXPECT_EQ(streams[1].service.Available({0, 1000 * kMilli}), 0u);
+  EXPECT_EQ(streams[0].service.AvailabilityPpm({0, 1000 * kMilli}), 1000000u);
+  EXPECT_EQ(streams[1].service.AvailabilityPpm({0, 1000 * kMilli}), 0u);
 }
 
 TEST(Availability, IgnoresOperationsOutsideTheLoadPhase) {
@@ -201,9 +205,9 @@ TEST(Availability, ScanCountsAsARead) {
   }
   const auto streams = MeasureAvailability(s.history);
   ASSERT_EQ(streams.size(), 1u);
-  EXPECT_TRUE(streams[0].reads);
-  EXPECT_EQ(streams[0].service.Calls({0, 100 * kMilli}).all, 2u);
-  EXPECT_EQ(streams[0].service.Available({0, 100 * kMilli}), 500000u);
+  EXPECT_TRUE(streams[0].is_read_stream);
+  EXPECT_EQ(streams[0].service.CountCalls({0, 100 * kMilli}).all, 2u);
+  EXPECT_EQ(streams[0].service.AvailabilityPpm({0, 100 * kMilli}), 500000u);
   EXPECT_EQ(MeasureLatency(s.history, false).max(), 4 * kMilli);
 }
 
@@ -214,7 +218,7 @@ TEST(Availability, FailedWriteTransactionCountsAsAWrite) {
   s.history.CompleteTxn(txn, Outcome::kFail, {2, 5 * kMilli});
   const auto streams = MeasureAvailability(s.history);
   ASSERT_EQ(streams.size(), 1u);
-  EXPECT_FALSE(streams[0].reads);
+  EXPECT_FALSE(streams[0].is_read_stream);
 }
 
 TEST(Availability, LatencyCanExcludeFaultPeriods) {
@@ -231,8 +235,8 @@ TEST(Availability, LatencyCanExcludeFaultPeriods) {
 
 TEST(Availability, NoRequestsMeansNoDowntime) {
   const ServiceAvailability service({}, {});
-  EXPECT_FALSE(service.Available({0, 1000}));
-  EXPECT_FALSE(service.Worst(1000, {}));
+  EXPECT_FALSE(service.AvailabilityPpm({0, 1000}));
+  EXPECT_FALSE(service.WorstWindow(1000, {}));
   EXPECT_EQ(Tally().OkPerMillion(), 1000000u);
 }
 

@@ -311,9 +311,9 @@ class SmallHistory {
 class Claims {
  public:
   Claims(const SmallHistory& history, const Finding& finding) {
-    for (const TxnDiagram::Row& row : finding.picture.rows) {
+    for (const TxnDiagram::Row& row : finding.diagram.rows) {
       const std::size_t line =
-          std::stoul(row.about.substr(row.about.find("line ") + 5));
+          std::stoul(row.description.substr(row.description.find("line ") + 5));
       txns_.push_back(&*std::ranges::find(history.txns, line, &SmallTxn::line));
     }
   }

@@ -92,10 +92,10 @@ TEST(CheckCoverage, FindingReportsTheLastLostWrite) {
   EndWith(&s, -1);
   const CheckResult result = ResultOf(Check::kLostAcks, s);
   EXPECT_EQ(result.violations, 4u);
-  EXPECT_EQ(result.noticed, 0u);
+  EXPECT_EQ(result.observed_losses, 0u);
   ASSERT_EQ(result.findings.size(), 1u);
   const Finding& finding = result.findings[0];
-  EXPECT_EQ(finding.victim_op, OpIndex{3});
+  EXPECT_EQ(finding.missed_write, OpIndex{3});
   // The damage shows in the end, so the fault after the write is its cause.
   EXPECT_EQ(finding.at_ns, 120 * HistoryBuilder::kMs);
   EXPECT_EQ(finding.faults, std::vector<std::uint32_t>{0});
@@ -110,7 +110,7 @@ TEST(CheckCoverage, LostWriteCountsAsNoticedOnlyIfAClientReadTheKey) {
   EndWith(&s, -1);
   const CheckResult result = ResultOf(Check::kLostAcks, s);
   EXPECT_EQ(result.violations, 2u);
-  EXPECT_EQ(result.noticed, 1u);
+  EXPECT_EQ(result.observed_losses, 1u);
   // What a client saw comes first.
   EXPECT_EQ(result.findings[0].key_text, "a");
   EXPECT_NE(result.findings[0].explanation[1].find("found no value"),

@@ -16,18 +16,18 @@ namespace wringer {
 template <typename T>
 class FlatQueue {
  public:
-  bool empty() const { return first_ == items_.size(); }
-  std::size_t size() const { return items_.size() - first_; }
+  bool empty() const { return front_index_ == items_.size(); }
+  std::size_t size() const { return items_.size() - front_index_; }
 
-  auto begin() { return items_.begin() + std::ptrdiff_t(first_); }
-  auto begin() const { return items_.begin() + std::ptrdiff_t(first_); }
+  auto begin() { return items_.begin() + std::ptrdiff_t(front_index_); }
+  auto begin() const { return items_.begin() + std::ptrdiff_t(front_index_); }
   auto end() { return items_.end(); }
   auto end() const { return items_.end(); }
   // REQUIRES: the element exists.
-  T& front() { return items_[first_]; }
-  const T& front() const { return items_[first_]; }
+  T& front() { return items_[front_index_]; }
+  const T& front() const { return items_[front_index_]; }
   T& back() { return items_.back(); }
-  T& operator[](std::size_t i) { return items_[first_ + i]; }
+  T& operator[](std::size_t i) { return items_[front_index_ + i]; }
 
   void push_back(T item) { items_.push_back(std::move(item)); }
   template <typename... Args>
@@ -44,23 +44,23 @@ class FlatQueue {
   // later call, so move from it first if it owns much memory.
   // REQUIRES: !empty().
   void pop_front() {
-    if (++first_ == items_.size()) return clear();
-    if (first_ < kMinRemoved || first_ < size()) return;
+    if (++front_index_ == items_.size()) return clear();
+    if (front_index_ < kMinPoppedToCompact || front_index_ < size()) return;
     items_.erase(items_.begin(), begin());
-    first_ = 0;
+    front_index_ = 0;
   }
   // REQUIRES: !empty().
   void pop_back() { items_.pop_back(); }
   void clear() {
     items_.clear();
-    first_ = 0;
+    front_index_ = 0;
   }
 
  private:
-  static constexpr std::size_t kMinRemoved = 8;
+  static constexpr std::size_t kMinPoppedToCompact = 8;
 
   std::vector<T> items_;
-  std::size_t first_ = 0;  // the elements before it were popped
+  std::size_t front_index_ = 0;  // the elements before it were popped
 };
 
 }  // namespace wringer

@@ -18,7 +18,7 @@ namespace {
 using query::Index;
 
 // "entry 17 has set its color to blue".
-std::string LastChange(const Index& index, const StoredValue& held) {
+std::string DescribeLastChange(const Index& index, const StoredValue& held) {
   const auto value = held.tombstone || !held.is_record
                          ? std::nullopt
                          : txn::FindField(held.value, index.spec.field);
@@ -41,8 +41,8 @@ absl::Status IndexMismatchError(const Index& index, Slice what, Slice key,
   StoredValue held;
   const bool stored = it->Valid() && it->key() == Slice(data_key) &&
                       DecodeStored(it->value(), &held);
-  return absl::InternalError(
-      text + (stored ? LastChange(index, held) : "the key does not exist"));
+  return absl::InternalError(text + (stored ? DescribeLastChange(index, held)
+                                            : "the key does not exist"));
 }
 
 absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
@@ -72,10 +72,10 @@ absl::Status AuditIndex(const Index& index, storage::StorageEngine* engine,
     }
   }
   WR_RETURN_IF_ERROR(it->status());
-  const bool complete = index.complete != LogIndex{};
+  const bool complete = index.completed_at != LogIndex{};
   for (const std::string& place : due) {
     const Slice key = query::RecordKeyOf(place);
-    if (complete || key < Slice(index.built_to)) {
+    if (complete || key < Slice(index.build_cursor)) {
       return IndexMismatchError(index, "does not list", key, it.get());
     }
   }

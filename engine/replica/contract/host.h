@@ -33,7 +33,7 @@ class Host {
   virtual void Step(replication::InputBody body) = 0;
 
   // True if a client of this node waits for the entry at `position`.
-  virtual bool Awaited(LogPosition position) const = 0;
+  virtual bool IsAwaited(LogPosition position) const = 0;
   // `entry` was executed. If `result.outcome` is not kOk, it was refused and
   // changed no user data.
   virtual void OnExecuted(const replication::LogEntry& entry,
@@ -60,19 +60,20 @@ class Host {
                       absl::StatusOr<ReadResult> response) = 0;
   // A merge (a write to a leaderless store) is durable, so the messages and
   // replies that waited for it may be sent.
-  virtual void OnMerged(replication::StoreOp op,
+  virtual void OnMerged(replication::StoreOpId op,
                         const replication::Version& winner) = 0;
   // See ReplicaObserver::watches_store.
   virtual bool WatchesStore() const = 0;
   // The store now holds `held` under `stored_key`; null: no value. The change
   // is as durable as the sync policy makes it.
   virtual void OnStoreChanged(Slice stored_key,
-                              const replication::Versioned* held) = 0;
+                              const replication::VersionedValue* held) = 0;
   // `key` was read, and the response is about to be sent.
-  virtual void OnStoreRead(Slice key, const replication::Versioned* held) = 0;
+  virtual void OnStoreRead(Slice key,
+                           const replication::VersionedValue* held) = 0;
   // A merge failed because the disk is full. The messages and replies that
   // waited for it are dropped.
-  virtual void OnMergeFailed(replication::StoreOp op) = 0;
+  virtual void OnMergeFailed(replication::StoreOpId op) = 0;
 
   // The disk failed or data is corrupt. The replica stops serving until a
   // restart.
@@ -80,7 +81,7 @@ class Host {
   // Like Halt, after a call of the storage engine failed. If its data is
   // corrupt and other replicas can restore it, the files are quarantined first
   // (quarantine.h).
-  virtual void OnStateFailed(const absl::Status& why) = 0;
+  virtual void OnStorageEngineFailed(const absl::Status& why) = 0;
 };
 
 }  // namespace wringer::replica

@@ -47,8 +47,8 @@ struct ReplicaView {
   const replication::Status* replication = nullptr;
   LogPosition log_base;
   LogPosition log_last;  // the last entry given to the log
-  log_store::DurableMark durable;
-  LogPosition log_proven;  // see LogStore::proven
+  log_store::DurablePoint durable;
+  LogPosition log_loss_detectable_upto;  // see LogStore::loss_detectable_upto
   // Entries that the last recovery reported as corrupt, ascending. Null while
   // booting.
   const std::vector<LogIndex>* corrupt_entries = nullptr;
@@ -56,7 +56,7 @@ struct ReplicaView {
   // Digest of the user data, at `applied` (log models) or now (leaderless). 0
   // if the replica keeps no digest.
   std::uint64_t state_digest = 0;
-  std::uint64_t snapshot_progress = 0;  // see SnapshotReceiver::progress
+  std::uint64_t snapshot_progress = 0;  // see SnapshotReceiver::received_bytes
   std::size_t open_requests = 0;
   std::size_t sessions = 0;
 };
@@ -72,7 +72,7 @@ struct ResourceUsage {
 };
 
 // A message or reply with a promise is about to be sent.
-struct PromisingMessageSent {
+struct PromiseSent {
   NodeId node;
   Incarnation incarnation;
   NodeId to;
@@ -81,13 +81,14 @@ struct PromisingMessageSent {
   const replication::Promise* promise = nullptr;
 };
 
-// Entries were given to the log to be written, after an entry of term `before`.
+// Entries were given to the log to be written, after an entry of term
+// `previous_term`.
 struct EntriesAppended {
   NodeId node;
   Incarnation incarnation;
-  Term before;  // 0: there is no such entry, or the log no longer has it
+  Term previous_term;  // 0: there is no such entry, or the log no longer has it
   const std::vector<replication::LogEntry>* entries = nullptr;  // not empty
-  bool leads = false;  // the node has made these entries itself
+  bool is_leader = false;  // the node has made these entries itself
 };
 
 // One log entry was executed. Its effects, its session record and the applied
@@ -128,14 +129,14 @@ struct StoreChanged {
   replication::StoreSpace space = replication::StoreSpace::kData;
   NodeId owner;  // kHint: the node the hint is for
   Slice key;
-  const replication::Versioned* held = nullptr;  // null: removed
+  const replication::VersionedValue* value = nullptr;  // null: removed
 };
 
 // A leaderless node has read its store, to answer with the result.
 struct StoreRead {
   NodeId node;
   Slice key;
-  const replication::Versioned* held = nullptr;  // null: not found
+  const replication::VersionedValue* value = nullptr;  // null: not found
 };
 
 // A coordinator or leader acknowledges a write.
@@ -144,8 +145,8 @@ struct WriteAcknowledged {
   Slice key;
   replication::Version version;  // leaderless
   LogPosition position;          // models with a log: the entry
-  wire::WriteLevel asked;
-  wire::WriteLevel given;
+  wire::WriteLevel requested_level;
+  wire::WriteLevel delivered_level;
 };
 
 struct RoleChanged {
@@ -159,14 +160,14 @@ struct RoleChanged {
 };
 
 // A replica snapshot is about to replace the state and the log. A node that
-// dies before it reports SnapshotInstalledAt may restart with either state.
+// dies before it reports SnapshotInstallFinished may restart with either state.
 struct SnapshotInstalling {
   NodeId node;
   Incarnation incarnation;
   LogPosition position;
 };
 
-struct SnapshotInstalledAt {
+struct SnapshotInstallFinished {
   NodeId node;
   Incarnation incarnation;
   LogPosition position;
@@ -189,7 +190,7 @@ struct OwnershipChanged {
   const shard::Ownership* owned = nullptr;
   // A summary of the group's records in the range. Set only if watches_store()
   // is true and the group stops (freeze) or begins (grant) to own the range.
-  shard::Contents held{};
+  shard::RangeSummary range_contents{};
 };
 
 struct ReplicaHalted {
@@ -213,7 +214,7 @@ class ReplicaObserver {
  public:
   virtual ~ReplicaObserver() = default;
   virtual void OnServing(const ReplicaView&) {}
-  virtual void OnPromise(const PromisingMessageSent&) {}
+  virtual void OnPromise(const PromiseSent&) {}
   virtual void OnAppended(const EntriesAppended&) {}
   virtual void OnApplied(const EntryApplied&) {}
   virtual void OnPurging(const TombstonesPurging&) {}
@@ -234,11 +235,11 @@ class ReplicaObserver {
   // The replica has read a part of its data again, and found no corruption.
   virtual void OnScrubbed(NodeId) {}
   virtual void OnWriteAcknowledged(const WriteAcknowledged&) {}
-  virtual void OnInstalling(const SnapshotInstalling&) {}
-  virtual void OnInstalled(const SnapshotInstalledAt&) {}
-  virtual void OnRole(const RoleChanged&) {}
-  virtual void OnView(const ViewInstalled&) {}
-  virtual void OnOwnership(const OwnershipChanged&) {}
+  virtual void OnSnapshotInstalling(const SnapshotInstalling&) {}
+  virtual void OnSnapshotInstalled(const SnapshotInstallFinished&) {}
+  virtual void OnRoleChanged(const RoleChanged&) {}
+  virtual void OnViewInstalled(const ViewInstalled&) {}
+  virtual void OnOwnershipChanged(const OwnershipChanged&) {}
   virtual void OnHalted(const ReplicaHalted&) {}
   // Called again if the node dies before all files are deleted.
   virtual void OnDeleted(const ReplicaDeleted&) {}

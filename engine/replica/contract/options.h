@@ -64,7 +64,7 @@ struct ReplicaOptions {
   std::optional<std::vector<shard::KeyRange>> initial_ranges;
   // A log position known to be committed, if the creator of the replica has
   // one. The replica can then execute the log up to it without asking a leader.
-  LogPosition committed;
+  LogPosition known_committed;
   // The log was once committed and durable up to this index. A shorter log has
   // lost entries, even if its files look intact. Only Raft uses this.
   LogIndex known_durable;
@@ -107,7 +107,7 @@ struct ReplicaOptions {
   Nanos checkpoint_retry = 1 * kSecond;
   // Bytes per second that the scrub reads to find corruption in rarely read
   // parts of the storage engine's files. 0: no scrub.
-  std::uint64_t scrub = 0;
+  std::uint64_t scrub_bytes_per_second = 0;
   // If false, the deadlines of requests are ignored (../admission.h), and only
   // `limits` bounds the queues.
   bool overload_protection = true;

@@ -21,8 +21,8 @@ ConfigLink::ConfigLink(const ReplicaOptions& options, env::Env* env,
       log_(log),
       replicator_(replicator),
       host_(host),
-      lease_offset_(
-          Nanos(RandomKey(env->entropy, Purpose("lease.offset"), 0, 0) >> 3)) {}
+      lease_offset_(Nanos(
+          RandomKey(env->entropy, PurposeId("lease.offset"), 0, 0) >> 3)) {}
 
 void ConfigLink::Start() {
   if (!options_.config_nodes.empty()) OnTimer(0);
@@ -33,14 +33,15 @@ void ConfigLink::OnTimer(std::uint64_t cookie) {
   redirected_ = false;
   if (++missed_heartbeats_ > kMaxMissedHeartbeats) {
     missed_heartbeats_ = 1;
-    target_ = (target_ + 1) % options_.config_nodes.size();
+    target_member_index_ =
+        (target_member_index_ + 1) % options_.config_nodes.size();
   }
   SendRequest();
   env_->fibers->ArmTimer(options_.config_heartbeat, this, cookie);
 }
 
 void ConfigLink::Propose(replication::ConfigPropose propose) {
-  propose_ = std::move(propose);
+  pending_proposal_ = std::move(propose);
   SendRequest();
 }
 
@@ -58,20 +59,20 @@ void ConfigLink::SendRequest() {
   if (status.disk_hangs || full) return;
   ConfigRequest request;
   request.from = options_.replication.self;
-  if (view_.has_value()) request.known = view_->epoch;
+  if (view_.has_value()) request.known_epoch = view_->epoch;
   request.stored_epoch = status.stored_epoch;
-  request.durable = log_->durable().log;
-  request.leads = status.role == replication::Role::kLeader &&
-                  status.term.value() == request.known.value();
+  request.durable_position = log_->durable().log;
+  request.acts_as_primary = status.role == replication::Role::kLeader &&
+                            status.term.value() == request.known_epoch.value();
   request.lost_data = status.lost_data;
   const auto& pb = options_.replication.primary_backup;
-  const bool reads = request.leads || replication::IsChain(pb.ship);
+  const bool reads = request.acts_as_primary || replication::IsChain(pb.ship);
   if (pb.lease_reads && reads)
-    request.lease_from = LeaseClock() + lease_offset_;
-  request.propose = propose_;
+    request.lease_requested_at = LeaseClock() + lease_offset_;
+  request.proposal = pending_proposal_;
   body_.clear();
   config_service::EncodeConfigRequest(request, &body_);
-  outbox_->SendTo(kClusterGroup, options_.config_nodes[target_],
+  outbox_->SendTo(kClusterGroup, options_.config_nodes[target_member_index_],
                   wire::FrameKind::kConfigRequest, body_);
 }
 
@@ -87,10 +88,11 @@ bool ConfigLink::OnReply(NodeId from, Slice body) {
   }
   missed_heartbeats_ = 0;
   // Only the leader of the config group sends a view, so ask this member next.
-  target_ = static_cast<std::size_t>(sender - known.begin());
+  target_member_index_ = static_cast<std::size_t>(sender - known.begin());
   if (view_.has_value() && reply.view.epoch < view_->epoch) return true;
-  if (propose_.has_value() && reply.view.epoch > propose_->expected) {
-    propose_.reset();
+  if (pending_proposal_.has_value() &&
+      reply.view.epoch > pending_proposal_->expected) {
+    pending_proposal_.reset();
   }
   const Nanos lease_until = reply.lease ? LeaseUntil(*reply.lease) : 0;
   const bool news = !view_.has_value() || reply.view != *view_;
@@ -108,25 +110,26 @@ void ConfigLink::FollowRedirect(NodeId leader) {
   const auto it = std::find(known.begin(), known.end(), leader);
   if (it == known.end() || redirected_) return;
   redirected_ = true;
-  target_ = static_cast<std::size_t>(it - known.begin());
+  target_member_index_ = static_cast<std::size_t>(it - known.begin());
   missed_heartbeats_ = 0;
   SendRequest();
 }
 
 Nanos ConfigLink::LeaseUntil(const LeaseGrant& lease) const {
   if (lease.incarnation != outbox_->incarnation()) return 0;
-  if (lease.from < lease_offset_ || lease.from - lease_offset_ > LeaseClock()) {
+  if (lease.requested_at < lease_offset_ ||
+      lease.requested_at - lease_offset_ > LeaseClock()) {
     return 0;
   }
   // Count the lease from when the request was sent, which is before the service
   // granted it (Gray, Cheriton 1989). Subtract twice the maximum clock drift,
   // because the clocks of both sides may drift.
-  Nanos from = lease.from - lease_offset_;
+  Nanos from = lease.requested_at - lease_offset_;
   if (WR_MUTANT(kLeaseFromReceipt)) from = LeaseClock();
-  const Nanos margin = lease.length / 1'000'000 * 2 *
+  const Nanos margin = lease.duration / 1'000'000 * 2 *
                            options_.replication.primary_backup.drift_bound +
                        1;
-  return from + lease.length - margin;
+  return from + lease.duration - margin;
 }
 
 }  // namespace wringer::replica

@@ -64,12 +64,13 @@ class ConfigLink : private env::TimerTarget {
   // repeats their incarnation.
   const Nanos lease_offset_;
   bool stopped_ = false;
-  std::size_t target_ = 0;  // the member to ask, in options_.config_nodes
+  // The member to ask, in options_.config_nodes.
+  std::size_t target_member_index_ = 0;
   std::uint32_t missed_heartbeats_ = 0;
   bool redirected_ = false;  // since the last heartbeat
   // The newest view received since the boot.
   std::optional<replication::ClusterView> view_;
-  std::optional<replication::ConfigPropose> propose_;
+  std::optional<replication::ConfigPropose> pending_proposal_;
   std::string body_;
 };
 

@@ -29,7 +29,7 @@ ConfigMember::ConfigMember(const ReplicaOptions& options, env::Env* env,
                            Outbox* outbox, ReplicaObserver* observer,
                            const replication::Replicator* replicator,
                            const Applier* applier, ConfigMachine* machine,
-                           Submit submit)
+                           SubmitFn submit)
     : options_(options),
       env_(env),
       outbox_(outbox),
@@ -47,7 +47,7 @@ void ConfigMember::Start() { OnTimer(0); }
 
 void ConfigMember::OnTimer(std::uint64_t cookie) {
   if (stopped_) return;
-  if (IsConfigLeader() && proposed_ == RequestSeq{0}) {
+  if (EnsureActiveLeader() && pending_command_seq_ == RequestSeq{0}) {
     const auto command = controller_.OnTick(env_->clock->Monotonic(), view());
     if (command) Propose(*command);
   }
@@ -55,14 +55,14 @@ void ConfigMember::OnTimer(std::uint64_t cookie) {
   env_->fibers->ArmTimer(std::max<Nanos>(period, 1), this, cookie);
 }
 
-bool ConfigMember::Leads() const {
+bool ConfigMember::IsLeader() const {
   const replication::Status& status = replicator_->status();
   return status.role == Role::kLeader &&
          applier_->applied().term == status.term;
 }
 
-bool ConfigMember::IsConfigLeader() {
-  if (!Leads()) {
+bool ConfigMember::EnsureActiveLeader() {
+  if (!IsLeader()) {
     active_term_ = Term{0};
     return false;
   }
@@ -70,7 +70,7 @@ bool ConfigMember::IsConfigLeader() {
   if (active_term_ == term) return true;
   WR_MARK(kConfigLeaderChanged);
   active_term_ = term;
-  proposed_ = RequestSeq{0};
+  pending_command_seq_ = RequestSeq{0};
   pending_leases_.clear();
   controller_.Begin(env_->clock->Monotonic(), /*successor=*/true);
   return true;
@@ -81,7 +81,7 @@ bool ConfigMember::OnRequest(NodeId from, Incarnation incarnation, Slice body) {
   if (!config_service::DecodeConfigRequest(body, &request).ok()) return false;
   if (request.from != from) return false;
   if (!config_service::Contains(view().members, from)) return true;
-  if (!IsConfigLeader()) {
+  if (!EnsureActiveLeader()) {
     const NodeId leader = replicator_->status().leader;
     if (leader != kNoNode && leader != options_.replication.self) {
       Reply(from, {.view = {}, .leader = leader});
@@ -90,15 +90,16 @@ bool ConfigMember::OnRequest(NodeId from, Incarnation incarnation, Slice body) {
   }
   const Nanos now = env_->clock->Monotonic();
   const auto command = controller_.OnRequest(now, request, view());
-  const bool idle = proposed_ == RequestSeq{0};
+  const bool idle = pending_command_seq_ == RequestSeq{0};
   if (command && idle) {
     Propose(*command);
     return true;  // the new view will be the response
   }
   if (idle && pending_leases_.size() < kMaxPendingLeases &&
       controller_.GrantLease(now, request, view())) {
-    ConfirmLeadership({from, LeaseGrant{incarnation, *request.lease_from,
-                                        controller_.lease()}});
+    ConfirmLeadership(
+        {from, LeaseGrant{incarnation, *request.lease_requested_at,
+                          controller_.lease()}});
     return true;
   }
   Reply(from, {.view = view()});
@@ -106,7 +107,7 @@ bool ConfigMember::OnRequest(NodeId from, Incarnation incarnation, Slice body) {
 }
 
 bool ConfigMember::Appoint(NodeId primary, std::vector<NodeId> in_sync) {
-  if (stopped_ || !IsConfigLeader()) return false;
+  if (stopped_ || !EnsureActiveLeader()) return false;
   return controller_.Appoint(view(), primary, std::move(in_sync));
 }
 
@@ -117,14 +118,14 @@ wire::ClientRequest ConfigMember::MakeInternalRequest(OpKind kind) {
   request.command.kind = kind;
   request.command.key = kViewKey;
   // The default level waits for a sync only if the WAL's sync policy does.
-  request.write_level = replicator_->capabilities().default_write;
+  request.write_level = replicator_->capabilities().default_write_level;
   request.read_level = {wire::ReadLevelKind::kStrong, 0};
   return request;
 }
 
 void ConfigMember::Propose(const ConfigCommand& command) {
   wire::ClientRequest request = MakeInternalRequest(OpKind::kPut);
-  proposed_ = seq_;
+  pending_command_seq_ = seq_;
   std::string payload;
   config_service::EncodeConfigCommand(command, &payload);
   submit_(std::move(request), payload);
@@ -138,8 +139,8 @@ void ConfigMember::ConfirmLeadership(const PendingLease& asked) {
 
 void ConfigMember::OnResponse(const wire::ClientReply& reply) {
   if (stopped_) return;
-  if (reply.seq == proposed_) {
-    proposed_ = RequestSeq{0};
+  if (reply.seq == pending_command_seq_) {
+    pending_command_seq_ = RequestSeq{0};
     // A command that failed may still take effect. So reset the judge, as in a
     // new term. The judge then waits before its next decision.
     if (reply.outcome != Outcome::kOk) active_term_ = Term{0};
@@ -149,7 +150,7 @@ void ConfigMember::OnResponse(const wire::ClientReply& reply) {
   if (it == pending_leases_.end()) return;
   const PendingLease asked = it->second;
   pending_leases_.erase(it);
-  if (reply.outcome != Outcome::kOk || !IsConfigLeader()) return;
+  if (reply.outcome != Outcome::kOk || !EnsureActiveLeader()) return;
   ConfigReply response{.view = view()};
   const bool holds =
       options_.config_group->shared_leases
@@ -160,12 +161,12 @@ void ConfigMember::OnResponse(const wire::ClientReply& reply) {
 }
 
 void ConfigMember::OnInstalled(const ConfigCommand& command) {
-  observer_->OnView({.node = options_.replication.self,
-                     .incarnation = outbox_->incarnation(),
-                     .view = &view()});
-  if (stopped_ || active_term_ == Term{0} || !Leads()) return;
+  observer_->OnViewInstalled({.node = options_.replication.self,
+                              .incarnation = outbox_->incarnation(),
+                              .view = &view()});
+  if (stopped_ || active_term_ == Term{0} || !IsLeader()) return;
   controller_.OnInstalled(env_->clock->Monotonic(), command);
-  if (env_->trace->on(env::Component::kMembership)) {
+  if (env_->trace->enabled(env::Component::kMembership)) {
     env_->trace->Log(env::Component::kMembership, "config.view",
                      absl::StrCat("epoch ", view().epoch.value(), " to ",
                                   NodeName(view().primary), ", ",

@@ -43,14 +43,14 @@ namespace wringer::replica {
 class ConfigMember : private env::TimerTarget {
  public:
   // Passes a request that this member makes itself to the group's replicator.
-  using Submit =
+  using SubmitFn =
       std::function<void(wire::ClientRequest request, Slice payload)>;
 
   // REQUIRES: options.config_group is set. Pointers must outlive this member.
   ConfigMember(const ReplicaOptions& options, env::Env* env, Outbox* outbox,
                ReplicaObserver* observer,
                const replication::Replicator* replicator,
-               const Applier* applier, ConfigMachine* machine, Submit submit);
+               const Applier* applier, ConfigMachine* machine, SubmitFn submit);
 
   void Start();
   void Stop() { stopped_ = true; }
@@ -74,10 +74,10 @@ class ConfigMember : private env::TimerTarget {
   };
 
   void OnTimer(std::uint64_t cookie) override;
-  bool Leads() const;
+  bool IsLeader() const;
   // True if this member may make decisions now. Resets the controller in a new
   // term.
-  bool IsConfigLeader();
+  bool EnsureActiveLeader();
   void Propose(const config_service::ConfigCommand& command);
   void ConfirmLeadership(const PendingLease& asked);
   wire::ClientRequest MakeInternalRequest(wire::OpKind kind);
@@ -91,7 +91,7 @@ class ConfigMember : private env::TimerTarget {
   const replication::Replicator* const replicator_;
   const Applier* const applier_;
   ConfigMachine* const machine_;
-  const Submit submit_;
+  const SubmitFn submit_;
   bool stopped_ = false;
 
   config_service::FailoverController controller_;
@@ -99,7 +99,7 @@ class ConfigMember : private env::TimerTarget {
   RequestSeq seq_;    // number of this member's last request
   // The command that is in the log but not executed yet; 0: none. Until it is
   // executed, no other command is proposed, and no lease is granted.
-  RequestSeq proposed_;
+  RequestSeq pending_command_seq_;
   std::map<RequestSeq, PendingLease> pending_leases_;
   std::string body_;
 };

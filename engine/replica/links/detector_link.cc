@@ -43,7 +43,7 @@ void DetectorLink::ExecuteOutputs(const FailureDetector::Output& output) {
     outbox_->Send(to, wire::FrameKind::kDetector, body);
   }
   for (const FailureDetector::Change& change : output.changes) {
-    if (env_->trace->on(env::Component::kMembership)) {
+    if (env_->trace->enabled(env::Component::kMembership)) {
       env_->trace->Log(env::Component::kMembership,
                        change.alive ? "detector.alive" : "detector.suspect",
                        NodeName(change.peer));

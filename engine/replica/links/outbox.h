@@ -59,7 +59,7 @@ class Outbox {
  private:
   void Post(NodeId to, std::string& frame, Nanos cost, bool urgent) {
     env_->cpu->Charge(cost);
-    if (urgent && env_->bus->Backlogged(to)) {
+    if (urgent && env_->bus->IsBacklogged(to)) {
       return env_->bus->SendUrgent(to, std::move(frame));
     }
     env_->bus->Send(to, std::move(frame));

@@ -10,24 +10,24 @@ void LockQueue::Add(const txn::LockRequest& lock, std::vector<std::string> keys,
   // Ignore a late copy from an earlier attempt.
   if (known != entries_.end() && lock.txn < known->second.txn) return;
   const Nanos since =
-      known == entries_.end() ? waiter.arrived : known->second.since;
+      known == entries_.end() ? waiter.arrived_at : known->second.queued_at;
   Remove(lock.age);
   Entry& entry = entries_[lock.age];
-  entry.since = since;
+  entry.queued_at = since;
   entry.txn = lock.txn;
   entry.keys = std::move(keys);
   entry.waiter = std::move(waiter);
   for (const std::string& key : entry.keys) queues_[key].insert(lock.age);
   by_op_[lock.txn] = by_op_[lock.age.op] = lock.age;
-  SetDue(lock.age, entry, until);
+  SetDeadline(lock.age, entry, until);
 }
 
 void LockQueue::AddPin(Waiter waiter, Nanos until) {
   const txn::Age age = AgeOfPin(waiter.request.command.op);
   const auto [at, is_new] = entries_.try_emplace(age);
-  if (is_new) at->second.since = waiter.arrived;
+  if (is_new) at->second.queued_at = waiter.arrived_at;
   at->second.waiter = std::move(waiter);
-  SetDue(age, at->second, until);
+  SetDeadline(age, at->second, until);
 }
 
 void LockQueue::Remove(txn::Age age) {
@@ -40,7 +40,7 @@ void LockQueue::Remove(txn::Age age) {
   }
   by_op_.erase(at->second.txn);
   by_op_.erase(age.op);
-  by_due_.erase({at->second.due, age});
+  by_deadline_.erase({at->second.deadline, age});
   entries_.erase(at);
 }
 
@@ -48,7 +48,7 @@ bool LockQueue::OnCommit(OpId op, Nanos now) {
   const auto known = by_op_.find(op);
   if (known == by_op_.end()) return false;
   Entry& entry = entries_.at(known->second);
-  if (!entry.waiter) SetDue(known->second, entry, now + kCommitLease);
+  if (!entry.waiter) SetDeadline(known->second, entry, now + kCommitLease);
   return IsFirst(known->second, entry);
 }
 
@@ -57,14 +57,14 @@ void LockQueue::OnCommitted(OpId op, bool succeeded, Nanos now) {
   if (known == by_op_.end()) return;
   if (succeeded) return Remove(known->second);
   Entry& entry = entries_.at(known->second);
-  if (!entry.waiter) SetDue(known->second, entry, now + kLease);
+  if (!entry.waiter) SetDeadline(known->second, entry, now + kLease);
 }
 
-std::vector<LockQueue::Waiter> LockQueue::Take(
+std::vector<LockQueue::Waiter> LockQueue::TakeReadyWaiters(
     Nanos now, absl::FunctionRef<bool(const std::string&)> is_free,
     std::optional<Nanos> reserved_since) {
   std::vector<txn::Age> overdue;
-  for (const auto& [due, age] : by_due_) {
+  for (const auto& [due, age] : by_deadline_) {
     if (due > now) break;
     overdue.push_back(age);
   }
@@ -96,13 +96,13 @@ void LockQueue::GrantPins(std::optional<Nanos> oldest,
   for (const auto& [age, entry] : entries_) {
     if (entry.keys.empty()) {
       if (entry.waiter) pins.push_back(age);
-    } else if (!oldest || entry.since < *oldest) {
-      oldest = entry.since;
+    } else if (!oldest || entry.queued_at < *oldest) {
+      oldest = entry.queued_at;
     }
   }
   for (const txn::Age age : pins) {
     Entry& pin = entries_.at(age);
-    if (oldest && *oldest <= pin.since) continue;
+    if (oldest && *oldest <= pin.queued_at) continue;
     answers->push_back(*std::move(pin.waiter));
     answers->back().granted = true;
     Remove(age);
@@ -115,14 +115,14 @@ bool LockQueue::IsFirst(txn::Age age, const Entry& entry) const {
   });
 }
 
-void LockQueue::SetDue(txn::Age age, Entry& entry, Nanos due) {
-  by_due_.erase({entry.due, age});
-  entry.due = due;
-  by_due_.insert({due, age});
+void LockQueue::SetDeadline(txn::Age age, Entry& entry, Nanos due) {
+  by_deadline_.erase({entry.deadline, age});
+  entry.deadline = due;
+  by_deadline_.insert({due, age});
 }
 
 LockQueue::Waiter LockQueue::TakeWaiter(txn::Age age, Entry& entry, Nanos now) {
-  SetDue(age, entry, now + kLease);
+  SetDeadline(age, entry, now + kLease);
   Waiter waiter = *std::move(entry.waiter);
   entry.waiter.reset();
   return waiter;

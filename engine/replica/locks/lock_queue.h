@@ -46,9 +46,10 @@ class LockQueue {
   struct Waiter {
     NodeId from;
     wire::ClientRequest request{};
-    Nanos arrived = 0;
-    bool executes = false;  // it is also a read, or the probe of a pin
-    bool granted = false;   // false: the wait has timed out
+    Nanos arrived_at = 0;
+    // It is also a read, or the probe of a pin.
+    bool executes_when_granted = false;
+    bool granted = false;  // false: the wait has timed out
   };
 
   bool empty() const { return entries_.empty(); }
@@ -83,30 +84,31 @@ class LockQueue {
   // `is_free` says whether a transaction could be prepared on a key.
   // `reserved_since`: when the oldest operation outside this queue began to
   // wait for locks, if there is one.
-  std::vector<Waiter> Take(Nanos now,
-                           absl::FunctionRef<bool(const std::string&)> is_free,
-                           std::optional<Nanos> reserved_since = {});
-  // When Take has work, if nothing changes. REQUIRES: !empty().
-  Nanos next_due() const { return by_due_.begin()->first; }
+  std::vector<Waiter> TakeReadyWaiters(
+      Nanos now, absl::FunctionRef<bool(const std::string&)> is_free,
+      std::optional<Nanos> reserved_since = {});
+  // When TakeReadyWaiters has work, if nothing changes. REQUIRES: !empty().
+  Nanos next_deadline() const { return by_deadline_.begin()->first; }
 
  private:
   struct Entry {
     OpId txn{};
     std::vector<std::string> keys;  // empty for a pin
     std::optional<Waiter> waiter;
-    Nanos since = 0;  // when its first request arrived
-    Nanos due = 0;    // when the waiter is refused, or else the entry expires
+    Nanos queued_at = 0;  // when its first request arrived
+    // When the waiter is refused, or else the entry expires.
+    Nanos deadline = 0;
   };
 
   bool IsFirst(txn::Age age, const Entry& entry) const;
   void GrantPins(std::optional<Nanos> oldest, std::vector<Waiter>* answers);
-  void SetDue(txn::Age age, Entry& entry, Nanos due);
+  void SetDeadline(txn::Age age, Entry& entry, Nanos due);
   Waiter TakeWaiter(txn::Age age, Entry& entry, Nanos now);
 
   std::map<txn::Age, Entry> entries_;
   std::map<std::string, std::set<txn::Age>> queues_;  // by key; none is empty
   std::map<OpId, txn::Age> by_op_;  // for both Entry::txn and Age::op
-  std::set<std::pair<Nanos, txn::Age>> by_due_;
+  std::set<std::pair<Nanos, txn::Age>> by_deadline_;
 };
 
 }  // namespace wringer::replica

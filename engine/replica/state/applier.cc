@@ -24,9 +24,9 @@ using wire::Outcome;
 
 constexpr std::uint64_t kSequencesPerEntry = 2;
 // How long the mutant kCursorInOwnBatch leaves the cursor ahead of the data.
-constexpr Nanos kCursorAheadOfData = 1 * kMillisecond;
+constexpr Nanos kMutantCursorLeadTime = 1 * kMillisecond;
 
-bool IsDrop(Slice shard_change) {
+bool IsShardDrop(Slice shard_change) {
   shard::Change change;
   return shard::DecodeChange(shard_change, &change).ok() &&
          change.kind == shard::Change::Kind::kDrop;
@@ -54,8 +54,9 @@ absl::Status ReplaceUsers(Slice value, storage::StorageEngine* engine,
 
 // The applier reports progress at least this often, if it makes any.
 constexpr Nanos kMaxSliceTime = 100 * kMillisecond;
-// The approximate number of entries in the moving average `entry_time_`. The
-// first entries weigh more, or a slow engine would seem fast for a long time.
+// The approximate number of entries in the moving average
+// `average_entry_time_`. The first entries weigh more, or a slow engine would
+// seem fast for a long time.
 constexpr Nanos kAveragedEntries = 16;
 
 }  // namespace
@@ -68,10 +69,10 @@ Applier::Applier(const ReplicaOptions& options, env::Env* env,
       engine_(engine),
       log_(log),
       host_(host),
-      machine_(machine),
+      config_machine_(machine),
       sessions_(options.sessions),
       shards_(options.initial_ranges, host->WatchesStore()),
-      work_(env->fibers) {}
+      work_available_(env->fibers) {}
 
 absl::Status Applier::Load() {
   WR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
@@ -87,44 +88,46 @@ absl::Status Applier::Load() {
                       engine_->Get(kConfigKey));
   config_ = std::move(config).value_or(std::string());
   // A config group has its own commands, which are the same in all formats.
-  format_ = machine_ == nullptr ? options_.initial_format : kNewestFormat;
+  format_ =
+      config_machine_ == nullptr ? options_.initial_format : kNewestFormat;
   if (format_ < kNewestFormat) {
     WR_ASSIGN_OR_RETURN(const std::optional<std::string> format,
                         engine_->Get(kFormatKey));
     if (format.has_value()) WR_RETURN_IF_ERROR(ApplyFormat(*format));
   }
-  WR_RETURN_IF_ERROR(LoadPurged());
+  WR_RETURN_IF_ERROR(LoadPurgeMark());
   WR_RETURN_IF_ERROR(sessions_.Load(engine_));
   WR_RETURN_IF_ERROR(shards_.Load(engine_));
   WR_RETURN_IF_ERROR(txns_.Load(engine_, &earliest_expiry_));
   WR_RETURN_IF_ERROR(indexes_.Load(engine_));
-  if (machine_ != nullptr) WR_RETURN_IF_ERROR(machine_->Load(engine_));
+  if (config_machine_ != nullptr)
+    WR_RETURN_IF_ERROR(config_machine_->Load(engine_));
   applied_sequence_ = engine_->last_sequence();
   applying_ = applied_;
   applying_sequence_ = applied_sequence_;
   sequence_offset_ =
       applied_sequence_.value() - kSequencesPerEntry * applied_.index.value();
-  commit_ = applied_.index;
+  commit_index_ = applied_.index;
   last_tombstone_ = applied_.index;
   return absl::OkStatus();
 }
 
-absl::Status Applier::LoadPurged() {
+absl::Status Applier::LoadPurgeMark() {
   WR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
                       engine_->Get(kPurgedKey));
-  purged_ = LogIndex{};
+  purged_upto_ = LogIndex{};
   inherited_purge_mark_ = 0;
   if (!bytes.has_value()) return absl::OkStatus();
   Reader in(*bytes);
-  purged_ = in.As<LogIndex>();
+  purged_upto_ = in.ReadId<LogIndex>();
   if (in.remaining() > 0) inherited_purge_mark_ = in.Varint();
   if (in.done()) return absl::OkStatus();
   return absl::DataLossError("the index of the last purge cannot be read");
 }
 
-void Applier::StorePurged() {
+void Applier::StorePurgeMark() {
   Writer writer(batch_.PutAt(kPurgedKey));
-  writer.Id(purged_);
+  writer.Id(purged_upto_);
   if (inherited_purge_mark_ > 0) writer.Varint(inherited_purge_mark_);
 }
 
@@ -133,14 +136,14 @@ void Applier::Start() {
 }
 
 void Applier::Commit(LogIndex upto) {
-  if (upto <= commit_) return;
-  commit_ = upto;
-  work_.WakeOne();
+  if (upto <= commit_index_) return;
+  commit_index_ = upto;
+  work_available_.WakeOne();
 }
 
 void Applier::Install(ReceivedSnapshot snapshot) {
-  install_ = std::move(snapshot);
-  work_.WakeOne();
+  pending_snapshot_ = std::move(snapshot);
+  work_available_.WakeOne();
 }
 
 SequenceNumber Applier::SequenceOf(LogIndex index) const {
@@ -160,21 +163,21 @@ LogPosition Applier::PositionAt(SequenceNumber sequence) const {
 
 void Applier::Run() {
   while (!stopped_) {
-    if (install_.has_value()) {
-      ReceivedSnapshot snapshot = std::move(*install_);
-      install_.reset();
+    if (pending_snapshot_.has_value()) {
+      ReceivedSnapshot snapshot = std::move(*pending_snapshot_);
+      pending_snapshot_.reset();
       installing_ = true;
       const absl::Status status = RunInstall(std::move(snapshot));
-      if (!status.ok()) return host_->OnStateFailed(status);
+      if (!status.ok()) return host_->OnStorageEngineFailed(status);
       installing_ = false;
       continue;
     }
-    if (applied_.index >= commit_) {
-      work_.Wait();
+    if (applied_.index >= commit_index_) {
+      work_available_.Wait();
       continue;
     }
     const absl::Status status = ApplyPage();
-    if (!status.ok()) return host_->OnStateFailed(status);
+    if (!status.ok()) return host_->OnStorageEngineFailed(status);
     host_->OnAppliedUpTo(applied_);
   }
 }
@@ -184,24 +187,26 @@ Nanos Applier::busy_time() const {
          (entry_began_ ? env_->clock->Monotonic() - *entry_began_ : 0);
 }
 
-Nanos Applier::EntryTimeWith(Nanos took) const {
-  return entry_time_ + (took - entry_time_) / (timed_entries_ + 1);
+Nanos Applier::UpdatedEntryTime(Nanos took) const {
+  return average_entry_time_ +
+         (took - average_entry_time_) / (timed_entries_ + 1);
 }
 
 // An entry that waits for the engine counts before it has ended. Otherwise
 // writes would be admitted at the old speed for as long as it waits.
-Nanos Applier::TimeToReach(LogIndex index) const {
+Nanos Applier::EstimateTimeToApply(LogIndex index) const {
   const Nanos running =
       entry_began_ ? env_->clock->Monotonic() - *entry_began_ : 0;
   const auto entries = Nanos(index - std::min(index, applied_.index));
-  return entries * std::max(entry_time_, EntryTimeWith(running));
+  return entries * std::max(average_entry_time_, UpdatedEntryTime(running));
 }
 
 absl::Status Applier::ApplyPage() {
-  const LogIndex commit = commit_;
-  page_.clear();
-  const absl::Status read = log_->ReadEntries(
-      applied_.index.next(), commit, options_.limits.apply_page_bytes, &page_);
+  const LogIndex commit = commit_index_;
+  entry_page_.clear();
+  const absl::Status read =
+      log_->ReadEntries(applied_.index.next(), commit,
+                        options_.limits.apply_page_bytes, &entry_page_);
   if (!read.ok()) {
     host_->Halt(read);  // the log failed, not the engine
     return read;
@@ -209,8 +214,8 @@ absl::Status Applier::ApplyPage() {
   std::size_t slice = 0;
   Nanos slice_time = 0;
   Nanos now = env_->clock->Monotonic();
-  for (const LogEntry& entry : page_) {
-    if (stopped_ || install_.has_value()) return absl::OkStatus();
+  for (const LogEntry& entry : entry_page_) {
+    if (stopped_ || pending_snapshot_.has_value()) return absl::OkStatus();
     WR_CHECK(entry.index == applied_.index.next());
     entry_began_ = now;
     const Nanos cost = options_.cpu.per_apply +
@@ -221,14 +226,14 @@ absl::Status Applier::ApplyPage() {
     // The simulated clock shows charged time only after the fiber has yielded.
     const Nanos took = std::max(now - *entry_began_, cost);
     entry_began_.reset();
-    entry_time_ = EntryTimeWith(took);
+    average_entry_time_ = UpdatedEntryTime(took);
     timed_entries_ = std::min(timed_entries_ + 1, kAveragedEntries - 1);
     slice_time += took;
     busy_time_ += took;
     if (++slice == options_.limits.apply_slice_entries ||
         slice_time >= kMaxSliceTime) {
-      // Executing all of `page_` may take long. Report progress, or the model
-      // would conclude that the disk hangs.
+      // Executing all of `entry_page_` may take long. Report progress, or the
+      // model would conclude that the disk hangs.
       host_->OnAppliedUpTo(applied_);
       env_->fibers->Sleep(0);
       slice = 0;
@@ -236,7 +241,7 @@ absl::Status Applier::ApplyPage() {
       now = env_->clock->Monotonic();
     }
   }
-  page_.clear();  // now, while the entries are in the CPU cache
+  entry_page_.clear();  // now, while the entries are in the CPU cache
   if (WR_MUTANT(kApplierSkipsCutPage)) applied_.index = commit;
   return absl::OkStatus();
 }
@@ -274,7 +279,7 @@ absl::Status Applier::Write(const LogEntry& entry) {
     EncodeCursor(cursor, alone.PutAt(kCursorKey));
     WR_RETURN_IF_ERROR(
         engine_->Apply(alone, applying_sequence_.prev(), durability));
-    env_->fibers->Sleep(kCursorAheadOfData);
+    env_->fibers->Sleep(kMutantCursorLeadTime);
   } else {
     EncodeCursor(cursor, batch_.PutAt(kCursorKey));
   }
@@ -282,7 +287,7 @@ absl::Status Applier::Write(const LogEntry& entry) {
   if (keeps_digest_) digest_ = *cursor.digest;
   applied_ = applying_;
   applied_sequence_ = applying_sequence_;
-  owned_changed_ = shards_.Commit();
+  ownership_changed_ = shards_.Commit();
   txns_.Commit();
   indexes_.Commit();
   return absl::OkStatus();
@@ -295,10 +300,10 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
     config_.assign(entry.payload.data(), entry.payload.size());
     return absl::OkStatus();
   }
-  if (machine_ != nullptr) {
+  if (config_machine_ != nullptr) {
     WR_ASSIGN_OR_RETURN(
-        *result, machine_->Execute(entry.payload, result->position, &batch_,
-                                   &digest_delta_));
+        *result, config_machine_->Execute(entry.payload, result->position,
+                                          &batch_, &digest_delta_));
     return absl::OkStatus();
   }
   wire::CommandView command;
@@ -346,7 +351,7 @@ absl::Status Applier::Execute(const LogEntry& entry, Result* result) {
   // A step of building an index (engine/replica/index_builder.h). It comes from
   // the leader and not from a client, so it has no session.
   if (format_ > kFirstFormat && command.client == ClientId{} &&
-      command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
+      command.kind == OpKind::kTxn && txn::IsIndexStep(command.value)) {
     return indexes_.Execute(command, engine_, result, &batch_);
   }
   return ExecuteOnce(command, result);
@@ -364,9 +369,9 @@ absl::Status Applier::ExecutePurge(const wire::CommandView& command,
   if (removed.empty()) return absl::OkStatus();
   host_->OnPurging(position, removed);
   tombstones_purged_ += removed.size();
-  if (purge.upto > purged_ && !WR_PLANTED(kPurgeKeepsAbsentTag)) {
-    purged_ = purge.upto;
-    StorePurged();
+  if (purge.upto > purged_upto_ && !WR_PLANTED(kPurgeKeepsAbsentTag)) {
+    purged_upto_ = purge.upto;
+    StorePurgeMark();
   }
   return absl::OkStatus();
 }
@@ -377,7 +382,7 @@ absl::Status Applier::ExecuteShardChange(const wire::CommandView& command,
   WR_RETURN_IF_ERROR(shards_.Execute(command, locks(), purge_mark().value(),
                                      &inherited_purge_mark_, engine_, result,
                                      &batch_, &digest_delta_));
-  if (inherited_purge_mark_ != before) StorePurged();
+  if (inherited_purge_mark_ != before) StorePurgeMark();
   return absl::OkStatus();
 }
 
@@ -466,12 +471,12 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
   // stored in the session: it had no effect, so a retry may be executed.
   StateDigest* const delta = keeps_digest_ ? &digest_delta_ : nullptr;
   if (command.kind == OpKind::kShard) {
-    if (WR_PLANTED(kShardDropsOnLeader) && IsDrop(command.value) &&
-        !host_->Awaited(result->position)) {
+    if (WR_PLANTED(kShardDropsOnLeader) && IsShardDrop(command.value) &&
+        !host_->IsAwaited(result->position)) {
       return absl::OkStatus();
     }
     WR_RETURN_IF_ERROR(ExecuteShardChange(command, result));
-  } else if (command.kind == OpKind::kTxn && txn::IsForIndexes(command.value)) {
+  } else if (command.kind == OpKind::kTxn && txn::IsIndexStep(command.value)) {
     WR_RETURN_IF_ERROR(indexes_.Execute(command, engine_, result, &batch_));
   } else if (command.kind == OpKind::kTxn) {
     WR_RETURN_IF_ERROR(txns_.Execute(command, format_, ReadContextOf(command),
@@ -489,7 +494,7 @@ absl::Status Applier::ExecuteOnce(const wire::CommandView& command,
   if (WasRefused(*result)) return absl::OkStatus();
   // The mutant remembers results only on the node that answers the client.
   if (WR_MUTANT(kSessionDedupOnLeaderOnly) &&
-      !host_->Awaited(result->position)) {
+      !host_->IsAwaited(result->position)) {
     return absl::OkStatus();
   }
   sessions_.StoreResult(command.client, command.seq, command.acknowledged,
@@ -507,7 +512,7 @@ absl::Status Applier::ExecuteWrite(const wire::CommandView& command,
   StoredValue held;
   ReadContext read_context = ReadContextOf(command);
   if (command.kind == OpKind::kCas && WR_PLANTED(kCasSeesExpired)) {
-    read_context = At(0);
+    read_context = ReadContextAt(0);
   }
   if (!read_context.Decode(before, &held)) {
     return absl::DataLossError("a stored value cannot be read");
@@ -550,7 +555,7 @@ void Applier::RestartLog(LogPosition at) {
   host_->OnLogRestarting();
   log_->SubmitRestart(at);
   waits_for_log_ = true;
-  while (!stopped_ && log_->durable().log != at) work_.Wait();
+  while (!stopped_ && log_->durable().log != at) work_available_.Wait();
   waits_for_log_ = false;
 }
 
@@ -558,8 +563,8 @@ void Applier::RestartLog(LogPosition at) {
 // restarted for this snapshot, because the log then matches no other state.
 absl::Status Applier::ReplaceState(const ReceivedSnapshot& snapshot,
                                    bool wait) {
-  const SequenceNumber sequence =
-      std::max(SequenceOf(snapshot.at.index), engine_->last_sequence().next());
+  const SequenceNumber sequence = std::max(SequenceOf(snapshot.position.index),
+                                           engine_->last_sequence().next());
   while (true) {
     const absl::Status status = snapshot.contents->Commit(sequence);
     if (!wait || !absl::IsResourceExhausted(status)) return status;
@@ -574,7 +579,7 @@ absl::Status Applier::RunInstall(ReceivedSnapshot snapshot) {
   // executed since. Positions compare by term first: the state of a deposed
   // leader is older than any state of its successor, even at a higher index.
   // The exception is a diverged replica, whose executed entries must be undone.
-  const LogPosition at = snapshot.at;
+  const LogPosition at = snapshot.position;
   const bool before_base = at.index <= log_->base().index;
   const bool stale = (at <= applied_ || before_base) && !snapshot.diverged;
   if (stale && !WR_MUTANT(kInstallsOlderSnapshot)) {
@@ -603,7 +608,7 @@ absl::Status Applier::RunInstall(ReceivedSnapshot snapshot) {
   WR_RETURN_IF_ERROR(status);
   if (stopped_) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Load());
-  ++installs_;
+  ++snapshot_installs_;
   if (applied_ != at) {
     return absl::DataLossError("an installed snapshot lacks its cursor");
   }

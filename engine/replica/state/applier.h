@@ -36,9 +36,10 @@
 namespace wringer::replica {
 
 // A replica snapshot that has fully arrived. It holds the sender's contents at
-// `at`, including the cursor. It is stored and checked, but not installed yet.
+// `position`, including the cursor. It is stored and checked, but not installed
+// yet.
 struct ReceivedSnapshot {
-  LogPosition at;
+  LogPosition position;
   std::unique_ptr<storage::Replacement> contents;
   bool diverged = false;  // see SnapshotWrite
 };
@@ -62,7 +63,7 @@ class Applier {
   void Install(ReceivedSnapshot snapshot);
   // Call when more of the log is durable.
   void OnDurable() {
-    if (waits_for_log_) work_.WakeOne();
+    if (waits_for_log_) work_available_.WakeOne();
   }
   void Stop() {
     stopped_ = true;
@@ -72,11 +73,12 @@ class Applier {
   LogPosition applied() const { return applied_; }
   // The number of committed entries that are not yet executed.
   std::uint64_t backlog() const {
-    return commit_ > applied_.index ? commit_.value() - applied_.index.value()
-                                    : 0;
+    return commit_index_ > applied_.index
+               ? commit_index_.value() - applied_.index.value()
+               : 0;
   }
   // The time to execute the entries up to `index`, at the recent speed.
-  Nanos TimeToReach(LogIndex index) const;
+  Nanos EstimateTimeToApply(LogIndex index) const;
   // The total time that executing entries has taken, until now.
   Nanos busy_time() const;
   // 0 if the replica keeps no digest.
@@ -86,7 +88,7 @@ class Applier {
   const std::string& config() const { return config_; }
   const session::SessionTable& sessions() const { return sessions_; }
   // The key ranges that the group owns at applied().
-  const shard::Ownership& owned() const { return shards_.owned(); }
+  const shard::Ownership& owned_ranges() const { return shards_.owned(); }
   // Transactions over several groups at applied(), and the keys that they have
   // locked.
   const txn::Participant::Records& transactions() const {
@@ -97,11 +99,13 @@ class Applier {
   Format format() const { return format_; }
   const IndexState::Indexes& indexes() const { return indexes_.indexes(); }
   // The shard::Change made by the last executed entry; null if there was none.
-  const shard::Change* owned_changed() const {
-    return owned_changed_ ? &shards_.changed() : nullptr;
+  const shard::Change* ownership_change() const {
+    return ownership_changed_ ? &shards_.last_change() : nullptr;
   }
-  // See ShardState::held().
-  const shard::Contents& held() const { return shards_.held(); }
+  // See ShardState::range_contents().
+  const shard::RangeSummary& range_contents() const {
+    return shards_.range_contents();
+  }
   std::uint64_t bytes_applied() const { return bytes_applied_; }
   // Lower bound of all expiry times, in ms since 1970. 0: no value expires.
   std::int64_t earliest_expiry() const { return earliest_expiry_; }
@@ -123,17 +127,18 @@ class Applier {
   // Number of tombstones that were purged since the start.
   std::uint64_t tombstones_purged() const { return tombstones_purged_; }
   // What a command sees at the time `now`, in ms since 1970.
-  ReadContext At(std::int64_t now) const {
+  ReadContext ReadContextAt(std::int64_t now) const {
     return ReadContext(now, purge_mark());
   }
 
   // A replica snapshot replaces the engine's contents first, and then Load
   // reads ownership, locks and indexes from the engine. Between the two steps,
-  // the copies in memory are out of date. So a read saves installs() before it
-  // begins, and is invalid if ReplacedSince(installs) is true afterwards.
-  std::uint64_t installs() const { return installs_; }
-  bool ReplacedSince(std::uint64_t installs) const {
-    return installs != installs_ ||
+  // the copies in memory are out of date. So a read saves snapshot_installs()
+  // before it begins, and is invalid if StateReplacedSince(installs) is true
+  // afterwards.
+  std::uint64_t snapshot_installs() const { return snapshot_installs_; }
+  bool StateReplacedSince(std::uint64_t installs) const {
+    return installs != snapshot_installs_ ||
            (installing_ && engine_->last_sequence() != applied_sequence_);
   }
 
@@ -146,8 +151,8 @@ class Applier {
  private:
   void Run();
   absl::Status ApplyPage();
-  // `entry_time_`, after one more entry that took `took`.
-  Nanos EntryTimeWith(Nanos took) const;
+  // `average_entry_time_`, after one more entry that took `took`.
+  Nanos UpdatedEntryTime(Nanos took) const;
   absl::Status ApplyEntry(const replication::LogEntry& entry);
   // Collects the effects in `batch_` and `digest_delta_`. Before the call only
   // the position of `*result` is set.
@@ -159,13 +164,13 @@ class Applier {
                            session::Result* result);
   // Before format 6, commands see expired values until they are deleted.
   ReadContext ReadContextOf(const wire::CommandView& command) const {
-    return At(format_ >= 6 ? command.time.value_or(0) : 0);
+    return ReadContextAt(format_ >= 6 ? command.time.value_or(0) : 0);
   }
-  absl::Status LoadPurged();
-  void StorePurged();
+  absl::Status LoadPurgeMark();
+  void StorePurgeMark();
   // Identifies the purges so far: see wire::AbsentTag.
   LogIndex purge_mark() const {
-    return LogIndex(purged_.value() + inherited_purge_mark_);
+    return LogIndex(purged_upto_.value() + inherited_purge_mark_);
   }
   absl::Status ExecutePurge(const wire::CommandView& command,
                             LogPosition position);
@@ -193,13 +198,13 @@ class Applier {
   storage::StorageEngine* const engine_;
   log_store::LogStore* const log_;
   Host* const host_;
-  ConfigMachine* const machine_;
+  ConfigMachine* const config_machine_;
 
   session::SessionTable sessions_;
   ShardState shards_;
   TxnState txns_;
   IndexState indexes_;
-  bool owned_changed_ = false;
+  bool ownership_changed_ = false;
   bool keeps_digest_ = true;
   StateDigest digest_;
   std::string config_;
@@ -207,7 +212,7 @@ class Applier {
   bool stopped_ = false;
   bool waits_for_log_ = false;  // until the log restart is durable
 
-  LogIndex commit_;
+  LogIndex commit_index_;
   LogPosition applied_;
   SequenceNumber applied_sequence_;
   // The entry whose batch is being written. It may or may not be visible.
@@ -217,25 +222,26 @@ class Applier {
   std::uint64_t sequence_offset_ = 0;
   std::uint64_t bytes_applied_ = 0;
   Nanos busy_time_ = 0;
-  Nanos entry_time_ = 0;     // moving average of the time to execute an entry
-  Nanos timed_entries_ = 0;  // in that average
+  // Moving average of the time to execute an entry.
+  Nanos average_entry_time_ = 0;
+  Nanos timed_entries_ = 0;           // in that average
   std::optional<Nanos> entry_began_;  // of the entry that is being executed
   std::int64_t earliest_expiry_ = 0;
   std::uint64_t expiries_written_ = 0;
   LogIndex last_tombstone_;
   // The value of kPurgedKey.
-  LogIndex purged_;
+  LogIndex purged_upto_;
   std::uint64_t inherited_purge_mark_ = 0;
   std::uint64_t keys_expired_ = 0;
   std::uint64_t tombstones_purged_ = 0;
 
-  std::optional<ReceivedSnapshot> install_;
+  std::optional<ReceivedSnapshot> pending_snapshot_;
   bool installing_ = false;
-  std::uint64_t installs_ = 0;
-  env::WaitQueue work_;
+  std::uint64_t snapshot_installs_ = 0;
+  env::WaitQueue work_available_;
 
   // Data of the entries being executed; members to reuse their memory.
-  std::vector<replication::LogEntry> page_;
+  std::vector<replication::LogEntry> entry_page_;
   storage::WriteBatch batch_;
   StateDigest digest_delta_;
   std::string key_;

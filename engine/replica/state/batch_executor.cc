@@ -51,7 +51,7 @@ absl::Status RemoveOldFromDigest(Slice data_key, storage::StorageEngine* engine,
 
 void SetResult(const wire::CommandView& command, const txn::BatchResult& done,
                session::Result* result) {
-  result->cas_applied = !done.failed.has_value();
+  result->cas_applied = !done.failed_expect_index.has_value();
   result->tag = command.op;
   txn::EncodeBatchResult(done, &result->value);
 }
@@ -131,7 +131,7 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
   BatchState state(engine, read_context, result->position, effects, delta);
   if (delta != nullptr) {  // the digest needs the old version of each key
     for (const txn::Op& op : batch.ops) {
-      if (op.blind) WR_RETURN_IF_ERROR(state.Read(op.key).status());
+      if (op.is_blind_write) WR_RETURN_IF_ERROR(state.Read(op.key).status());
     }
   }
   WR_ASSIGN_OR_RETURN(
@@ -156,7 +156,7 @@ void EncodeExpiredValues(const std::vector<ExpiredValue>& values,
   Writer writer(out);
   writer.Varint(values.size());
   for (const ExpiredValue& value : values) {
-    writer.Varint(std::uint64_t(value.end));
+    writer.Varint(std::uint64_t(value.expires_at_ms));
     writer.Bytes(value.key);
   }
 }
@@ -166,7 +166,7 @@ bool DecodeExpiredValues(Slice bytes, std::vector<ExpiredValue>* values) {
   values->clear();
   for (std::size_t n = in.Count(2); n > 0 && in.ok(); --n) {
     ExpiredValue& value = values->emplace_back();
-    value.end = std::int64_t(in.Varint());
+    value.expires_at_ms = std::int64_t(in.Varint());
     value.key = in.String();
   }
   return in.done();
@@ -188,10 +188,10 @@ absl::Status DeleteExpired(const wire::CommandView& command,
       WR_MARK(kExpiryMetLock);
       continue;
     }
-    MakeExpiryKey(value.end, value.key, &record);
+    MakeExpiryKey(value.expires_at_ms, value.key, &record);
     WR_ASSIGN_OR_RETURN(const txn::Version held, state.Read(value.key));
-    if (!held.value.has_value() ||
-        (held.expires != value.end && !WR_PLANTED(kExpiryDeletesSuccessor))) {
+    if (!held.value.has_value() || (held.expires_at_ms != value.expires_at_ms &&
+                                    !WR_PLANTED(kExpiryDeletesSuccessor))) {
       WR_MARK(kExpiryOvertaken);
       effects->Delete(record);
     } else if (owned.Owns(value.key, command.epoch)) {
@@ -212,7 +212,7 @@ void EncodePurge(const Purge& purge, std::string* out) {
 
 bool DecodePurge(Slice bytes, Purge* purge) {
   Reader in(bytes);
-  *purge = {.upto = in.As<LogIndex>()};
+  *purge = {.upto = in.ReadId<LogIndex>()};
   for (std::size_t n = in.Count(1); n > 0 && in.ok(); --n) {
     purge->keys.push_back(in.String());
   }

@@ -39,14 +39,14 @@ class BatchState {
         read_context_(read_context),
         position_(position),
         effects_(effects),
-        delta_(delta) {}
+        digest_delta_(delta) {}
 
   // The newest version of `key`. May yield.
   absl::StatusOr<txn::Version> Read(Slice key) {
     std::string data_key;
     MakeDataKey(key, &data_key);
     WR_ASSIGN_OR_RETURN(const std::optional<Slice> bytes,
-                        engine_->Find(data_key, &found_));
+                        engine_->Find(data_key, &value_buffer_));
     StoredValue held;
     if (!read_context_.Decode(bytes, &held)) {
       return absl::DataLossError("a stored value cannot be read");
@@ -54,13 +54,13 @@ class BatchState {
     txn::Version version;
     version.tag = held.tag;
     version.is_record = held.is_record;
-    version.expires = held.expires;
-    if (held.expires != 0) expiries_.emplace(data_key, held.expires);
+    version.expires_at_ms = held.expires;
+    if (held.expires != 0) old_expiries_.emplace(data_key, held.expires);
     if (!held.tombstone) {
       version.value.emplace(held.value.data(), held.value.size());
     }
-    if (delta_ != nullptr && bytes.has_value()) {
-      before_.emplace(std::move(data_key), *bytes);
+    if (digest_delta_ != nullptr && bytes.has_value()) {
+      old_stored_bytes_.emplace(std::move(data_key), *bytes);
     }
     return version;
   }
@@ -69,7 +69,7 @@ class BatchState {
   void Write(Slice key, const txn::Version& version) {
     std::string data_key;
     MakeDataKey(key, &data_key);
-    const std::int64_t expires = version.value ? version.expires : 0;
+    const std::int64_t expires = version.value ? version.expires_at_ms : 0;
     UpdateExpiryRecord(data_key, expires);
     std::string* const stored = effects_->PutAt(data_key);
     EncodeStored({.tombstone = !version.value.has_value(),
@@ -79,19 +79,19 @@ class BatchState {
                   .is_record = version.is_record,
                   .expires = expires},
                  stored);
-    if (delta_ == nullptr) return;
-    const auto before = before_.find(data_key);
-    if (before == before_.end()) {
-      delta_->Add(data_key, *stored);
+    if (digest_delta_ == nullptr) return;
+    const auto before = old_stored_bytes_.find(data_key);
+    if (before == old_stored_bytes_.end()) {
+      digest_delta_->Add(data_key, *stored);
     } else {
-      delta_->Replace(data_key, before->second, *stored);
+      digest_delta_->Replace(data_key, before->second, *stored);
     }
   }
 
  private:
   void UpdateExpiryRecord(const std::string& data_key, std::int64_t expires) {
-    const auto before = expiries_.find(data_key);
-    const std::int64_t old = before == expiries_.end() ? 0 : before->second;
+    const auto before = old_expiries_.find(data_key);
+    const std::int64_t old = before == old_expiries_.end() ? 0 : before->second;
     if (old == expires) return;
     const Slice key = Slice(data_key).substr(1);
     std::string end;
@@ -108,10 +108,11 @@ class BatchState {
   ReadContext read_context_;
   const LogPosition position_;
   storage::WriteBatch* const effects_;
-  StateDigest* const delta_;
-  std::string found_;
-  StringMap<std::string> before_;     // stored bytes as read, for the digest
-  StringMap<std::int64_t> expiries_;  // expiry times as read
+  StateDigest* const digest_delta_;
+  std::string value_buffer_;
+  // Stored bytes as read, for the digest.
+  StringMap<std::string> old_stored_bytes_;
+  StringMap<std::int64_t> old_expiries_;  // expiry times as read
 };
 
 // Sets `batch->now` to the time in the log entry. Returns false if the batch
@@ -146,7 +147,7 @@ absl::Status ExecuteBatch(const wire::CommandView& command, Format format,
 //
 //   value of the command: count, then per value: expiry varint · key bytes
 struct ExpiredValue {
-  std::int64_t end = 0;  // ms since 1970
+  std::int64_t expires_at_ms = 0;  // ms since 1970
   std::string key;
   bool operator==(const ExpiredValue&) const = default;
 };

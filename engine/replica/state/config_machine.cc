@@ -17,13 +17,13 @@ absl::Status ConfigMachine::Load(storage::StorageEngine* engine) {
   std::string key;
   MakeDataKey(kViewKey, &key);
   WR_ASSIGN_OR_RETURN(std::optional<std::string> bytes, engine->Get(key));
-  stored_ = std::move(bytes).value_or(std::string());
-  if (stored_.empty()) {
+  stored_view_bytes_ = std::move(bytes).value_or(std::string());
+  if (stored_view_bytes_.empty()) {
     view_ = config_service::FirstView(options_.members, options_.first_primary);
     return absl::OkStatus();
   }
   StoredValue held;
-  if (!DecodeStored(stored_, &held)) {
+  if (!DecodeStored(stored_view_bytes_, &held)) {
     return absl::DataLossError("the stored view cannot be read");
   }
   Reader r(held.value);
@@ -56,14 +56,14 @@ absl::StatusOr<session::Result> ConfigMachine::Execute(
   w.Flush();
   std::string key;
   MakeDataKey(kViewKey, &key);
-  if (!stored_.empty()) delta->Remove(key, stored_);
+  if (!stored_view_bytes_.empty()) delta->Remove(key, stored_view_bytes_);
   EncodeStored({.tombstone = false,
                 .tag = OpId(view_.epoch.value()),
                 .position = at,
                 .value = view},
-               &stored_);
-  delta->Add(key, stored_);
-  batch->Put(key, stored_);
+               &stored_view_bytes_);
+  delta->Add(key, stored_view_bytes_);
+  batch->Put(key, stored_view_bytes_);
   if (on_installed_) on_installed_(command);
   return result;
 }

@@ -26,12 +26,14 @@ class ConfigMachine {
  public:
   // Called for every command that is executed after the boot and changes the
   // view.
-  using Installed =
+  using InstalledCallback =
       std::function<void(const config_service::ConfigCommand& command)>;
 
   explicit ConfigMachine(const config_service::ConfigServiceOptions& options)
       : options_(options) {}
-  void set_on_installed(Installed hook) { on_installed_ = std::move(hook); }
+  void set_on_installed(InstalledCallback hook) {
+    on_installed_ = std::move(hook);
+  }
 
   // Reads the stored view, or uses the initial view if none is stored. May
   // yield. kDataLoss if the view cannot be read.
@@ -47,9 +49,9 @@ class ConfigMachine {
 
  private:
   const config_service::ConfigServiceOptions options_;
-  Installed on_installed_;
+  InstalledCallback on_installed_;
   replication::ClusterView view_;
-  std::string stored_;  // the bytes in the engine; empty at first
+  std::string stored_view_bytes_;  // the bytes in the engine; empty at first
 };
 
 }  // namespace wringer::replica

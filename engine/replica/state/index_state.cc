@@ -36,7 +36,7 @@ absl::StatusOr<std::optional<std::string>> IndexKeyOf(const Index& index,
 
 absl::Status IndexState::Load(storage::StorageEngine* engine) {
   indexes_.clear();
-  next_.reset();
+  pending_indexes_.reset();
   const std::unique_ptr<storage::ReadView> view = engine->NewReadView();
   const auto it = engine->NewIterator(view.get());
   for (it->Seek(kIndexPrefix); it->Valid() && IsIndexKey(it->key());
@@ -61,32 +61,34 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
   txn::Step step;
   IndexCommand order;
   if (!txn::DecodeStep(command.value, &step).ok() ||
-      !query::DecodeIndexCommand(step.index, &order).ok()) {
+      !query::DecodeIndexCommand(step.index_command, &order).ok()) {
     result->outcome = wire::Outcome::kUnsupported;
     return absl::OkStatus();
   }
-  next_ = indexes_;
+  pending_indexes_ = indexes_;
   IndexResult response;
-  const auto index =
-      std::lower_bound(next_->begin(), next_->end(), order.spec.name,
-                       [](const Index& one, const std::string& name) {
-                         return one.spec.name < name;
-                       });
+  const auto index = std::lower_bound(
+      pending_indexes_->begin(), pending_indexes_->end(), order.spec.name,
+      [](const Index& one, const std::string& name) {
+        return one.spec.name < name;
+      });
   const bool known =
-      index != next_->end() && index->spec.name == order.spec.name;
+      index != pending_indexes_->end() && index->spec.name == order.spec.name;
   if (order.kind == IndexCommand::Kind::kCreate) {
     if (known) {
       const bool same = index->spec == order.spec;
-      if (!same) response.status = IndexResult::Status::kOther;
-    } else if (next_->size() == query::kMaxIndexes) {
-      response.status = IndexResult::Status::kTooMany;
+      if (!same) response.status = IndexResult::Status::kSpecConflict;
+    } else if (pending_indexes_->size() == query::kMaxIndexes) {
+      response.status = IndexResult::Status::kTooManyIndexes;
     } else {
-      Store(*next_->insert(index, Index{.spec = order.spec}), effects);
+      Store(*pending_indexes_->insert(index, Index{.spec = order.spec}),
+            effects);
     }
   } else if (order.kind != IndexCommand::Kind::kList && !known) {
-    response.status = IndexResult::Status::kUnknown;
+    response.status = IndexResult::Status::kNotFound;
   } else if (order.kind == IndexCommand::Kind::kBuild) {
-    WR_RETURN_IF_ERROR(Build(result->position.index, engine, effects, &*index));
+    WR_RETURN_IF_ERROR(
+        RunBuildStep(result->position.index, engine, effects, &*index));
   } else if (order.kind == IndexCommand::Kind::kDrop) {
     std::string first;
     std::string end;
@@ -95,11 +97,11 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
     MakeIndexEntryKey(order.spec.name, Slice(), &first);
     MakeIndexEntryKey(order.spec.name, "\xff", &end);
     effects->DeleteRange(first, end);
-    next_->erase(index);
+    pending_indexes_->erase(index);
     // Update `indexes_` now, because queries may see the drop before Commit.
-    indexes_ = *next_;
+    indexes_ = *pending_indexes_;
   }
-  response.indexes = *next_;
+  response.indexes = *pending_indexes_;
   result->tag = command.op;
   result->value = query::EncodeIndexResult(response);
   return absl::OkStatus();
@@ -107,11 +109,13 @@ absl::Status IndexState::Execute(const wire::CommandView& command,
 
 // One build step: reads the next kIndexBuildBatch keys, and indexes those that
 // the index covers.
-absl::Status IndexState::Build(LogIndex entry, storage::StorageEngine* engine,
-                               storage::WriteBatch* effects, Index* index) {
-  if (index->complete != LogIndex{}) return absl::OkStatus();
+absl::Status IndexState::RunBuildStep(LogIndex entry,
+                                      storage::StorageEngine* engine,
+                                      storage::WriteBatch* effects,
+                                      Index* index) {
+  if (index->completed_at != LogIndex{}) return absl::OkStatus();
   std::string first;
-  MakeDataKey(index->built_to, &first);
+  MakeDataKey(index->build_cursor, &first);
   const std::unique_ptr<storage::ReadView> view = engine->NewReadView();
   const auto it = engine->NewIterator(view.get());
   std::size_t read = 0;
@@ -120,7 +124,7 @@ absl::Status IndexState::Build(LogIndex entry, storage::StorageEngine* engine,
     if (read++ == query::kIndexBuildBatch) {
       if (WR_MUTANT(kIndexCompleteEarly)) break;
       const Slice next = it->key().substr(1);
-      index->built_to.assign(next.data(), next.size());
+      index->build_cursor.assign(next.data(), next.size());
       Store(*index, effects);
       return absl::OkStatus();
     }
@@ -131,8 +135,8 @@ absl::Status IndexState::Build(LogIndex entry, storage::StorageEngine* engine,
     effects->PutAt(key);
   }
   WR_RETURN_IF_ERROR(it->status());
-  index->complete = entry;
-  index->built_to.clear();
+  index->completed_at = entry;
+  index->build_cursor.clear();
   Store(*index, effects);
   return absl::OkStatus();
 }

@@ -40,16 +40,19 @@ class IndexState {
                                   storage::WriteBatch* effects) const;
   // Call when the effects of the last entry are in the engine.
   void Commit() {
-    if (next_.has_value()) indexes_ = *std::exchange(next_, std::nullopt);
+    if (pending_indexes_.has_value())
+      indexes_ = *std::exchange(pending_indexes_, std::nullopt);
   }
 
  private:
-  static absl::Status Build(LogIndex entry, storage::StorageEngine* engine,
-                            storage::WriteBatch* effects, query::Index* index);
+  static absl::Status RunBuildStep(LogIndex entry,
+                                   storage::StorageEngine* engine,
+                                   storage::WriteBatch* effects,
+                                   query::Index* index);
   static void Store(const query::Index& index, storage::WriteBatch* effects);
 
-  Indexes indexes_;              // sorted by name
-  std::optional<Indexes> next_;  // becomes `indexes_` in Commit
+  Indexes indexes_;                         // sorted by name
+  std::optional<Indexes> pending_indexes_;  // becomes `indexes_` in Commit
 };
 
 // Uses an index to find the keys that may match `page`. Returns them as routing

@@ -35,33 +35,35 @@ void KeyReader::Start() {
 }
 
 void KeyReader::Submit(ReadJob job) {
-  if (job.at_least <= applier_->applied().index) {
+  if (job.min_applied_index <= applier_->applied().index) {
     return Begin(std::move(job));
   }
-  job.waits_since = env_->clock->Monotonic();
-  auto place = waiting_.end();
-  while (place != waiting_.begin() &&
-         std::prev(place)->at_least > job.at_least) {
+  job.waiting_since = env_->clock->Monotonic();
+  auto place = waiting_for_apply_.end();
+  while (place != waiting_for_apply_.begin() &&
+         std::prev(place)->min_applied_index > job.min_applied_index) {
     --place;
   }
-  waiting_.insert(place, std::move(job));
+  waiting_for_apply_.insert(place, std::move(job));
 }
 
-std::optional<replication::Ticket> KeyReader::DropFurthest(std::size_t most) {
-  if (waiting_.size() <= most) return std::nullopt;
-  const replication::Ticket ticket = waiting_.back().ticket;
-  waiting_.pop_back();
+std::optional<replication::Ticket> KeyReader::DropExcessWaiter(
+    std::size_t most) {
+  if (waiting_for_apply_.size() <= most) return std::nullopt;
+  const replication::Ticket ticket = waiting_for_apply_.back().ticket;
+  waiting_for_apply_.pop_back();
   return ticket;
 }
 
 // A failover may have lost the entry, and an idle log never reaches its index.
 std::vector<replication::Ticket> KeyReader::DropOverdue(LogIndex last) {
-  constexpr Nanos kMaxWait =
-      3 * kSecond;  // as in replication::ShouldAbandonOldest
+  // As in replication::ShouldAbandonOldest.
+  constexpr Nanos kMaxWait = 3 * kSecond;
   const Nanos now = env_->clock->Monotonic();
   std::vector<replication::Ticket> dropped;
-  std::erase_if(waiting_, [&](const ReadJob& job) {
-    if (job.at_least <= last || now - job.waits_since <= kMaxWait) return false;
+  std::erase_if(waiting_for_apply_, [&](const ReadJob& job) {
+    if (job.min_applied_index <= last || now - job.waiting_since <= kMaxWait)
+      return false;
     dropped.push_back(job.ticket);
     return true;
   });
@@ -70,22 +72,23 @@ std::vector<replication::Ticket> KeyReader::DropOverdue(LogIndex last) {
 
 void KeyReader::Begin(ReadJob job) {
   if (job.kind == wire::OpKind::kMeasure) {
-    measures_.push_back(std::move(job));
-    if (measures_.size() > 1) return;
-    env_->fibers->Spawn("measure", [this] { RunMeasures(); });
+    measure_jobs_.push_back(std::move(job));
+    if (measure_jobs_.size() > 1) return;
+    env_->fibers->Spawn("measure", [this] { RunLoadMeasurements(); });
     return;
   }
   if (job.kind != wire::OpKind::kQuery) return ready_.Push(std::move(job));
   queries_.Submit({.ticket = job.ticket,
-                   .page = std::move(job.read),
+                   .page = std::move(job.encoded_request),
                    .epoch = job.epoch,
-                   .refuses_locked = job.refuses_locked});
+                   .refuses_locked_keys = job.refuses_locked_keys});
 }
 
 void KeyReader::OnApplied(LogIndex applied) {
-  while (!waiting_.empty() && waiting_.front().at_least <= applied) {
-    Begin(std::move(waiting_.front()));
-    waiting_.pop_front();
+  while (!waiting_for_apply_.empty() &&
+         waiting_for_apply_.front().min_applied_index <= applied) {
+    Begin(std::move(waiting_for_apply_.front()));
+    waiting_for_apply_.pop_front();
   }
 }
 
@@ -95,15 +98,16 @@ void KeyReader::Run() {
     // A late response may still be of use, unless it delays other reads.
     if (!ready_.empty() && host_->DropIfExpired(job.ticket)) continue;
     env_->cpu->Charge(options_.cpu.per_read);
-    ReadContext read_context = applier_->At(job.time ? *job.time : Now());
-    const LogIndex proposed = replicator_->status().last.index;
+    ReadContext read_context =
+        applier_->ReadContextAt(job.time ? *job.time : Now());
+    const LogIndex proposed = replicator_->status().last_log.index;
     const bool may_be_renewed =
         job.linearizable && !job.time && applier_->applied().index < proposed;
     const Nanos began = env_->clock->Monotonic();
     absl::StatusOr<ReadResult> response = ExecuteRead(job, &read_context);
     busy_time_ += env_->clock->Monotonic() - began;
     if (response.ok() && may_be_renewed && read_context.saw_expired()) {
-      job.at_least = proposed;
+      job.min_applied_index = proposed;
       job.time = read_context.now();
       Submit(std::move(job));
     } else {
@@ -115,19 +119,19 @@ void KeyReader::Run() {
 // Measures the size and load of key ranges. This scans all data, so it has its
 // own fiber and does not block the fibers for reads. A request that is repeated
 // during the scan gets the result of that scan.
-void KeyReader::RunMeasures() {
-  while (!stopped_ && !measures_.empty()) {
-    const std::string ranges = measures_.front().read;
+void KeyReader::RunLoadMeasurements() {
+  while (!stopped_ && !measure_jobs_.empty()) {
+    const std::string ranges = measure_jobs_.front().encoded_request;
     env_->cpu->Charge(options_.cpu.per_read);
-    const absl::StatusOr<ReadResult> response = Measure(ranges);
+    const absl::StatusOr<ReadResult> response = MeasureLoad(ranges);
     std::vector<replication::Ticket> answered;
-    for (const ReadJob& job : measures_) {
-      if (job.read == ranges) answered.push_back(job.ticket);
+    for (const ReadJob& job : measure_jobs_) {
+      if (job.encoded_request == ranges) answered.push_back(job.ticket);
     }
     for (const replication::Ticket ticket : answered) {
       host_->OnRead(ticket, response);
     }
-    std::erase_if(measures_, [&](const ReadJob& job) {
+    std::erase_if(measure_jobs_, [&](const ReadJob& job) {
       return absl::c_linear_search(answered, job.ticket);
     });
   }
@@ -137,7 +141,7 @@ namespace {
 
 bool OwnsAll(const shard::Ownership& owned, const txn::MultiRead& read,
              ShardEpoch routed) {
-  if (read.moving_after.has_value()) return true;
+  if (read.changed_after.has_value()) return true;
   if (read.keys.empty()) return owned.Owns({read.begin, read.end}, routed);
   return std::all_of(
       read.keys.begin(), read.keys.end(),
@@ -145,7 +149,7 @@ bool OwnsAll(const shard::Ownership& owned, const txn::MultiRead& read,
 }
 
 bool MayReadAll(const txn::LockTable& locks, const txn::MultiRead& read) {
-  if (locks.empty() || read.moving_after.has_value()) return true;
+  if (locks.empty() || read.changed_after.has_value()) return true;
   if (read.keys.empty()) return locks.MayReadAll(read.begin, read.end);
   return std::all_of(
       read.keys.begin(), read.keys.end(),
@@ -166,24 +170,24 @@ absl::StatusOr<ReadResult> KeyReader::ExecuteRead(const ReadJob& job,
                                                   ReadContext* read_context) {
   txn::MultiRead many;
   if (job.kind == wire::OpKind::kRead) {
-    WR_RETURN_IF_ERROR(txn::DecodeMultiRead(job.read, &many));
+    WR_RETURN_IF_ERROR(txn::DecodeMultiRead(job.encoded_request, &many));
   }
   const auto owns = [&] {
-    const shard::Ownership& owned = applier_->owned();
+    const shard::Ownership& owned = applier_->owned_ranges();
     return job.kind == wire::OpKind::kRead ? OwnsAll(owned, many, job.epoch)
                                            : owned.Owns(job.key, job.epoch);
   };
   if (!owns()) return NotOwnedError();
   const bool refuses_locked =
-      job.refuses_locked && !WR_MUTANT(kTxnReadsThroughLocks);
+      job.refuses_locked_keys && !WR_MUTANT(kTxnReadsThroughLocks);
   const bool one = job.kind != wire::OpKind::kRead;
   if (one && refuses_locked && !applier_->locks().MayRead(job.key))
     return LockedError();
-  const std::uint64_t installs = applier_->installs();
+  const std::uint64_t installs = applier_->snapshot_installs();
   absl::StatusOr<ReadResult> response =
       one ? Read(job.key, read_context)
           : ReadAll(many, refuses_locked, read_context);
-  if (response.ok() && applier_->ReplacedSince(installs))
+  if (response.ok() && applier_->StateReplacedSince(installs))
     return StateReplacedError();
   if (!owns()) return NotOwnedError();
   return response;
@@ -207,7 +211,7 @@ absl::StatusOr<ReadResult> KeyReader::Read(const std::string& key,
   ReadResult response;
   response.position = position;
   StoredValue stored;
-  if (WR_PLANTED(kGetSeesExpired)) *read_context = applier_->At(0);
+  if (WR_PLANTED(kGetSeesExpired)) *read_context = applier_->ReadContextAt(0);
   if (!read_context->Decode(*bytes, &stored)) {
     return absl::DataLossError("a stored value cannot be read");
   }
@@ -223,11 +227,11 @@ bool KeyReader::ReadNow(Slice key, StoredValue* found) {
   MakeDataKey(key, &data_key_);
   if (!engine_->TryFindInMemory(data_key_, &buffer_, &stored)) return false;
   // Most values never expire, and then the clock need not be read.
-  return applier_->At(0).Decode(stored, found) &&
+  return applier_->ReadContextAt(0).Decode(stored, found) &&
          (found->expires == 0 || found->expires > Now());
 }
 
-absl::StatusOr<ReadResult> KeyReader::Measure(const std::string& wanted) {
+absl::StatusOr<ReadResult> KeyReader::MeasureLoad(const std::string& wanted) {
   std::vector<shard::KeyRange> ranges;
   WR_RETURN_IF_ERROR(shard::DecodeRanges(wanted, &ranges));
   WR_ASSIGN_OR_RETURN(const std::vector<shard::Load> loads,

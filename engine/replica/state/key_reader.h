@@ -30,22 +30,22 @@ namespace wringer::replica {
 
 struct ReadJob {
   replication::Ticket ticket;
-  LogIndex at_least;
+  LogIndex min_applied_index;
   wire::OpKind kind = wire::OpKind::kGet;
   std::string key;  // kGet
   // kRead: the encoded txn::MultiRead; kQuery: the encoded query::Page;
   // kMeasure: the encoded key ranges.
-  std::string read;
+  std::string encoded_request;
   ShardEpoch epoch;  // epoch of the client's shard table
   // Whether to refuse keys that a transaction has locked, because the
   // transaction may have committed already. Reads of level `local` may be
   // stale, so they ignore locks.
-  bool refuses_locked = true;
+  bool refuses_locked_keys = true;
   bool linearizable = false;
   // Set by the reader when it repeats a read: the time of the first attempt, in
   // ms since 1970.
   std::optional<std::int64_t> time{};
-  Nanos waits_since = 0;  // for the log; set by the reader
+  Nanos waiting_since = 0;  // for the log; set by the reader
 };
 
 class KeyReader {
@@ -62,11 +62,13 @@ class KeyReader {
   void OnApplied(LogIndex applied);
   // If more than `most` reads wait for the log, removes the one that needs the
   // highest index and returns its ticket.
-  std::optional<replication::Ticket> DropFurthest(std::size_t most);
+  std::optional<replication::Ticket> DropExcessWaiter(std::size_t most);
   // Removes the reads that have waited for seconds for an index beyond `last`,
   // the end of the log, and returns their tickets.
   std::vector<replication::Ticket> DropOverdue(LogIndex last);
-  std::size_t views() const { return queries_.views(); }
+  std::size_t retained_view_count() const {
+    return queries_.retained_view_count();
+  }
   // Reads the newest version without yielding. False if it is not in memory, is
   // corrupt or has expired. A missing key is returned as a tombstone.
   // `found->value` is valid until the next read or write.
@@ -81,7 +83,7 @@ class KeyReader {
  private:
   std::int64_t Now() const { return env_->clock->Wall() / kMillisecond; }
   void Run();
-  void RunMeasures();
+  void RunLoadMeasurements();
   // Call when the log is executed as far as `job` needs.
   void Begin(ReadJob job);
   // Returns kOutOfRange if the group does not own the keys, and kAborted if a
@@ -91,7 +93,7 @@ class KeyReader {
   absl::StatusOr<ReadResult> Read(const std::string& key,
                                   ReadContext* read_context);
   // The response's value is the encoded result.
-  absl::StatusOr<ReadResult> Measure(const std::string& wanted);
+  absl::StatusOr<ReadResult> MeasureLoad(const std::string& wanted);
   absl::StatusOr<ReadResult> ReadAll(const txn::MultiRead& wanted,
                                      bool refuses_locked,
                                      ReadContext* read_context);
@@ -105,9 +107,9 @@ class KeyReader {
   const shard::LoadMeter* const meter_;
   bool stopped_ = false;
   Nanos busy_time_ = 0;
-  std::deque<ReadJob> waiting_;  // sorted by at_least
+  std::deque<ReadJob> waiting_for_apply_;  // sorted by min_applied_index
   env::Mailbox<ReadJob> ready_;
-  std::deque<ReadJob> measures_;  // a fiber works on the first one
+  std::deque<ReadJob> measure_jobs_;  // a fiber works on the first one
   QueryReader queries_;
   // Buffers for ReadNow.
   std::string data_key_;

@@ -32,7 +32,7 @@ absl::StatusOr<std::vector<shard::Load>> MeasureLoads(
       env->fibers->Sleep(0);
     }
     WR_RETURN_IF_ERROR(it->status());
-    load.median_record = middle.Median();
+    load.median_record_key = middle.Median();
     meter.Measure(range, env->clock->Monotonic(), &load);
   }
   return loads;

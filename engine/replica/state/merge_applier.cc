@@ -17,7 +17,7 @@ using replication::Merge;
 using replication::StoreScan;
 using replication::StoreSpace;
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 
 // A scan stops after this many bytes, so that its result fits the network's
 // limits. A page of data must fit in one message. A page of hints may be
@@ -51,12 +51,12 @@ absl::Status MergeApplier::Load() {
   if (bytes.has_value() && !DecodeSummary(*bytes, &summary_)) {
     return absl::DataLossError("the summary of the store cannot be read");
   }
-  return host_->WatchesStore() ? ReportStore() : absl::OkStatus();
+  return host_->WatchesStore() ? ReportAllItems() : absl::OkStatus();
 }
 
-absl::Status MergeApplier::ReportStore() {
+absl::Status MergeApplier::ReportAllItems() {
   const auto it = engine_->NewIterator();
-  Versioned held;
+  VersionedValue held;
   for (it->Seek(kHintPrefix); it->Valid(); it->Next()) {
     if (!IsDataKey(it->key()) && !IsHintKey(it->key())) continue;
     if (!DecodeVersioned(it->value(), &held)) return UnreadableValueError();
@@ -71,15 +71,15 @@ void MergeApplier::Start() {
   env_->fibers->Spawn("store scanner", [this] { RunScanner(); });
 }
 
-Nanos MergeApplier::delay() const {
-  if (writing_.empty() && waiting_.empty()) return 0;
+Nanos MergeApplier::oldest_merge_delay() const {
+  if (pending_keys_.empty() && queued_merges_.empty()) return 0;
   return env_->clock->Monotonic() -
-         (writing_.empty() ? waiting_since_ : writing_since_);
+         (pending_keys_.empty() ? waiting_since_ : writing_since_);
 }
 
 void MergeApplier::Submit(Merge merge) {
-  if (waiting_.empty()) waiting_since_ = env_->clock->Monotonic();
-  waiting_.push_back(std::move(merge));
+  if (queued_merges_.empty()) waiting_since_ = env_->clock->Monotonic();
+  queued_merges_.push_back(std::move(merge));
   writer_work_.WakeOne();
 }
 
@@ -102,12 +102,12 @@ std::string MergeApplier::StoredKey(const Merge& merge) {
 void MergeApplier::RunWriter() {
   std::vector<Merge> group;
   while (!stopped_) {
-    if (waiting_.empty()) {
+    if (queued_merges_.empty()) {
       writer_work_.Wait();
       continue;
     }
     group.clear();
-    group.swap(waiting_);
+    group.swap(queued_merges_);
     writing_since_ = waiting_since_;
     const absl::Status status = WriteGroup(group);
     EndGroup(status.ok());
@@ -118,7 +118,7 @@ void MergeApplier::RunWriter() {
       for (const Merge& merge : group) host_->OnMergeFailed(merge.op);
       continue;
     }
-    if (!status.ok()) return host_->OnStateFailed(status);
+    if (!status.ok()) return host_->OnStorageEngineFailed(status);
   }
 }
 
@@ -126,7 +126,7 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
   std::vector<Version> winners;
   winners.reserve(group.size());
   // From here on, reads of these keys wait for the end of the group.
-  for (const Merge& merge : group) writing_.try_emplace(StoredKey(merge));
+  for (const Merge& merge : group) pending_keys_.try_emplace(StoredKey(merge));
   const Nanos began = env_->clock->Monotonic();
   Nanos charged = 0;
   for (const Merge& merge : group) {
@@ -139,7 +139,7 @@ absl::Status MergeApplier::WriteGroup(const std::vector<Merge>& group) {
         options_.cpu.per_kib * Nanos(merge.value.value.size() >> 10);
     env_->cpu->Charge(cost);
     charged += cost;
-    WR_ASSIGN_OR_RETURN(Pending * pending, Lookup(StoredKey(merge)));
+    WR_ASSIGN_OR_RETURN(PendingKey * pending, Lookup(StoredKey(merge)));
     winners.push_back(MergeInto(*pending, merge));
   }
   lookup_time_ += env_->clock->Monotonic() - began;
@@ -163,30 +163,31 @@ void MergeApplier::EndGroup(bool stored) {
       continue;
     }
     MakeDataKey(read.key, &key);
-    Reply(read, writing_.at(key).value);
+    Reply(read, pending_keys_.at(key).value);
   }
   reads_after_group_.clear();
-  writing_.clear();
+  pending_keys_.clear();
 }
 
 // The value under the key, with the merges of this group so far.
-absl::StatusOr<MergeApplier::Pending*> MergeApplier::Lookup(
+absl::StatusOr<MergeApplier::PendingKey*> MergeApplier::Lookup(
     const std::string& stored_key) {
-  Pending& pending = writing_.at(stored_key);
+  PendingKey& pending = pending_keys_.at(stored_key);
   if (pending.changed || pending.value.has_value()) return &pending;
-  WR_ASSIGN_OR_RETURN(pending.before, engine_->Get(stored_key));
-  if (!pending.before.has_value()) return &pending;
+  WR_ASSIGN_OR_RETURN(pending.old_stored_bytes, engine_->Get(stored_key));
+  if (!pending.old_stored_bytes.has_value()) return &pending;
   pending.value.emplace();
-  if (!DecodeVersioned(*pending.before, &*pending.value))
+  if (!DecodeVersioned(*pending.old_stored_bytes, &*pending.value))
     return UnreadableValueError();
   return &pending;
 }
 
-Version MergeApplier::MergeInto(Pending& pending, const Merge& merge) {
+Version MergeApplier::MergeInto(PendingKey& pending, const Merge& merge) {
   const Version incoming = merge.value.version;
   const bool joins = !merge.value.dots.empty() && !merge.remove;
   if (joins && pending.value.has_value()) {
-    Versioned joined = replication::Join(*pending.value, merge.value);
+    VersionedValue joined =
+        replication::MergeVersioned(*pending.value, merge.value);
     if (joined != *pending.value) {
       pending.value = std::move(joined);
       pending.changed = true;
@@ -205,10 +206,10 @@ Version MergeApplier::MergeInto(Pending& pending, const Merge& merge) {
     const bool joined =
         !merge.value.dots.empty() && *pending.value != merge.value;
     if (joined) return pending.value->version;
-    const bool newest =
-        pending.collected == nullptr || pending.collected->version < incoming;
+    const bool newest = pending.removed_tombstone == nullptr ||
+                        pending.removed_tombstone->version < incoming;
     if (newest && merge.space == StoreSpace::kData) {
-      pending.collected = &merge.value;
+      pending.removed_tombstone = &merge.value;
     }
     pending.changed = true;
     pending.value.reset();
@@ -225,11 +226,11 @@ Version MergeApplier::MergeInto(Pending& pending, const Merge& merge) {
 absl::Status MergeApplier::ApplyPending() {
   storage::WriteBatch batch;
   StoreSummary summary = summary_;
-  for (const auto& [key, pending] : writing_) {
+  for (const auto& [key, pending] : pending_keys_) {
     if (!pending.changed) continue;
     const bool data = IsDataKey(key);
-    if (data && pending.before.has_value()) {
-      summary.digest.Remove(key, *pending.before);
+    if (data && pending.old_stored_bytes.has_value()) {
+      summary.digest.Remove(key, *pending.old_stored_bytes);
     }
     if (!pending.value.has_value()) {
       batch.Delete(key);
@@ -238,17 +239,18 @@ absl::Status MergeApplier::ApplyPending() {
     std::string* const bytes = batch.PutAt(key);
     EncodeVersioned(*pending.value, bytes);
     if (data) summary.digest.Add(key, *bytes);
-    summary.newest = std::max(summary.newest, pending.value->version.time);
+    summary.max_version_time =
+        std::max(summary.max_version_time, pending.value->version.time);
   }
   if (batch.empty()) return absl::OkStatus();
   EncodeSummary(summary, batch.PutAt(kCursorKey));
   const storage::Durability durability = SyncsBeforeAck(options_.engine.wal)
                                              ? storage::Durability::kDurable
                                              : storage::Durability::kBuffered;
-  ReportCollected();
+  ReportRemovedTombstones();
   const absl::Status status =
       engine_->Consume(&batch, engine_->last_sequence().next(), durability);
-  if (absl::IsResourceExhausted(status)) ReportStoredValues();
+  if (absl::IsResourceExhausted(status)) ReportKeptTombstones();
   WR_RETURN_IF_ERROR(status);
   summary_ = summary;
   ReportChanges();
@@ -259,29 +261,33 @@ absl::Status MergeApplier::ApplyPending() {
 // could prevent a later report. The observer must know of the removal:
 // afterwards, this replica may store an older value of the key from another
 // node. Without the report, that would look like a lost newer version.
-void MergeApplier::ReportCollected() {
-  for (const auto& [key, pending] : writing_) {
-    if (pending.collected == nullptr) continue;
-    host_->OnStoreChanged(key, pending.collected);
+void MergeApplier::ReportRemovedTombstones() {
+  for (const auto& [key, pending] : pending_keys_) {
+    if (pending.removed_tombstone == nullptr) continue;
+    host_->OnStoreChanged(key, pending.removed_tombstone);
     host_->OnStoreChanged(key, nullptr);
   }
 }
 
-// The disk was full, so the tombstones reported by ReportCollected() are kept.
-void MergeApplier::ReportStoredValues() {
-  Versioned held;
-  for (const auto& [key, pending] : writing_) {
-    if (pending.collected == nullptr || !pending.before.has_value()) continue;
-    WR_CHECK(DecodeVersioned(*pending.before, &held));  // Lookup() did it too
+// The disk was full, so the tombstones reported by ReportRemovedTombstones()
+// are kept.
+void MergeApplier::ReportKeptTombstones() {
+  VersionedValue held;
+  for (const auto& [key, pending] : pending_keys_) {
+    if (pending.removed_tombstone == nullptr ||
+        !pending.old_stored_bytes.has_value())
+      continue;
+    WR_CHECK(DecodeVersioned(*pending.old_stored_bytes,
+                             &held));  // Lookup() did it too
     host_->OnStoreChanged(key, &held);
   }
 }
 
 void MergeApplier::ReportChanges() {
-  for (const auto& [key, pending] : writing_) {
+  for (const auto& [key, pending] : pending_keys_) {
     if (pending.value.has_value() && pending.changed) {
       host_->OnStoreChanged(key, &*pending.value);
-    } else if (pending.changed && pending.collected == nullptr) {
+    } else if (pending.changed && pending.removed_tombstone == nullptr) {
       host_->OnStoreChanged(key, nullptr);  // a removed hint
     }
   }
@@ -300,7 +306,7 @@ void MergeApplier::RunReader() {
     const absl::Status status = Serve(read);
     read_time_ += env_->clock->Monotonic() - began;
     // Corrupt data is never served: the coordinator gets no response.
-    if (absl::IsDataLoss(status)) return host_->OnStateFailed(status);
+    if (absl::IsDataLoss(status)) return host_->OnStorageEngineFailed(status);
     if (!status.ok()) Drop(read);
   }
 }
@@ -314,7 +320,7 @@ void MergeApplier::RunScanner() {
     const StoreScan scan = scans_.Pop();
     env_->cpu->Charge(options_.cpu.per_read);
     const absl::Status status = Serve(scan);
-    if (absl::IsDataLoss(status)) return host_->OnStateFailed(status);
+    if (absl::IsDataLoss(status)) return host_->OnStorageEngineFailed(status);
     if (status.ok()) continue;
     host_->Step(
         replication::StoreScanDone{.op = scan.op, .items = {}, .ok = false});
@@ -324,17 +330,17 @@ void MergeApplier::RunScanner() {
 absl::Status MergeApplier::Serve(const replication::StoreRead& read) {
   std::string key;
   MakeDataKey(read.key, &key);
-  if (writing_.contains(key)) {
+  if (pending_keys_.contains(key)) {
     reads_after_group_.push_back(read);
     return absl::OkStatus();
   }
   WR_ASSIGN_OR_RETURN(const std::optional<std::string> bytes,
                       engine_->Get(key));
-  if (writing_.contains(key)) {  // a group began during the read
+  if (pending_keys_.contains(key)) {  // a group began during the read
     reads_after_group_.push_back(read);
     return absl::OkStatus();
   }
-  std::optional<Versioned> held;
+  std::optional<VersionedValue> held;
   if (bytes.has_value() && !DecodeVersioned(*bytes, &held.emplace())) {
     return UnreadableValueError();
   }
@@ -343,15 +349,15 @@ absl::Status MergeApplier::Serve(const replication::StoreRead& read) {
 }
 
 void MergeApplier::Reply(const replication::StoreRead& read,
-                         std::optional<Versioned> held) {
+                         std::optional<VersionedValue> held) {
   host_->OnStoreRead(read.key, held ? &*held : nullptr);
-  host_->Step(
-      replication::StoreReadDone{.op = read.op, .held = std::move(held)});
+  host_->Step(replication::StoreReadDone{.op = read.op,
+                                         .stored_value = std::move(held)});
 }
 
 void MergeApplier::Drop(const replication::StoreRead& read) {
-  host_->Step(
-      replication::StoreReadDone{.op = read.op, .held = {}, .ok = false});
+  host_->Step(replication::StoreReadDone{
+      .op = read.op, .stored_value = {}, .ok = false});
 }
 
 absl::Status MergeApplier::Serve(const StoreScan& scan) {
@@ -366,7 +372,7 @@ absl::Status MergeApplier::Serve(const StoreScan& scan) {
       scan.space == StoreSpace::kHint ? kHintPageBytes : kDataPageBytes;
   std::size_t bytes = 0;
   const auto it = engine_->NewIterator();
-  for (it->Seek(prefix + scan.from);
+  for (it->Seek(prefix + scan.start_key);
        it->Valid() && absl::StartsWith(it->key(), prefix); it->Next()) {
     if (done.items.size() == scan.limit || bytes >= max_bytes) {
       done.more = true;

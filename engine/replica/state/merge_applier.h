@@ -48,24 +48,24 @@ class MergeApplier {
   void Stop() { stopped_ = true; }
 
   // How long the oldest merge that is not yet stored has waited; 0 if none.
-  Nanos delay() const;
+  Nanos oldest_merge_delay() const;
   // The total time that reads have taken, and that merges have spent on looking
   // up the stored values.
   Nanos read_time() const { return read_time_; }
   Nanos lookup_time() const { return lookup_time_; }
   std::uint64_t state_digest() const { return summary_.digest.value(); }
   // Greatest time of any version that was ever stored.
-  std::uint64_t newest() const { return summary_.newest; }
+  std::uint64_t max_version_time() const { return summary_.max_version_time; }
 
  private:
   // The state of a key after the merges of the current group. No `value` means
   // that the key is removed.
-  struct Pending {
-    std::optional<replication::Versioned> value;
-    std::optional<std::string> before;  // the bytes the engine held
+  struct PendingKey {
+    std::optional<replication::VersionedValue> value;
+    std::optional<std::string> old_stored_bytes;  // the bytes the engine held
     // Only for data keys: the newest tombstone that this group removes. Points
     // into a Merge.
-    const replication::Versioned* collected = nullptr;
+    const replication::VersionedValue* removed_tombstone = nullptr;
     bool changed = false;
   };
 
@@ -74,19 +74,19 @@ class MergeApplier {
   void RunScanner();
   absl::Status WriteGroup(const std::vector<replication::Merge>& group);
   void EndGroup(bool stored);
-  absl::StatusOr<Pending*> Lookup(const std::string& stored_key);
+  absl::StatusOr<PendingKey*> Lookup(const std::string& stored_key);
   // Returns the version that the replica holds afterwards.
-  replication::Version MergeInto(Pending& pending,
+  replication::Version MergeInto(PendingKey& pending,
                                  const replication::Merge& merge);
-  absl::Status ReportStore();
+  absl::Status ReportAllItems();
   absl::Status ApplyPending();
-  void ReportCollected();
-  void ReportStoredValues();
+  void ReportRemovedTombstones();
+  void ReportKeptTombstones();
   void ReportChanges();
   absl::Status Serve(const replication::StoreRead& read);
   absl::Status Serve(const replication::StoreScan& scan);
   void Reply(const replication::StoreRead& read,
-             std::optional<replication::Versioned> held);
+             std::optional<replication::VersionedValue> held);
   void Drop(const replication::StoreRead& read);
   static std::string StoredKey(const replication::Merge& merge);
 
@@ -97,15 +97,16 @@ class MergeApplier {
   StoreSummary summary_;  // as it is in the engine
   bool stopped_ = false;
 
-  std::vector<replication::Merge> waiting_;
-  // When the first merge of `waiting_`, and of `writing_`, was submitted.
+  std::vector<replication::Merge> queued_merges_;
+  // When the first merge of `queued_merges_`, and of `pending_keys_`, was
+  // submitted.
   Nanos waiting_since_ = 0;
   Nanos writing_since_ = 0;
   Nanos read_time_ = 0;
   Nanos lookup_time_ = 0;
   env::WaitQueue writer_work_;
   // The group being written, by stored key.
-  StringMap<Pending> writing_;
+  StringMap<PendingKey> pending_keys_;
   std::vector<replication::StoreRead> reads_after_group_;
   env::Mailbox<replication::StoreRead> reads_;
   env::Mailbox<replication::StoreScan> scans_;

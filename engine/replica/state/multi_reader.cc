@@ -35,7 +35,7 @@ absl::StatusOr<ReadItem> ItemOf(std::optional<Slice> stored,
   item.tag = held.tag;
   item.value.assign(held.value.data(), held.value.size());
   item.is_record = held.is_record;
-  item.expires = held.expires;
+  item.expires_at_ms = held.expires;
   return item;
 }
 
@@ -48,7 +48,7 @@ absl::StatusOr<MultiReadResult> ReadKeys(storage::StorageEngine* engine,
   std::size_t bytes = 0;
   for (const std::string& key : read.keys) {
     if (bytes >= txn::kMaxResponseBytes) {
-      result.more = true;
+      result.has_more = true;
       break;
     }
     MakeDataKey(key, &data_key);
@@ -77,8 +77,8 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
     if (!read.end.empty() && key >= Slice(read.end)) break;
     if (result.items.size() >= read.limit || bytes >= txn::kMaxResponseBytes ||
         examined == kMaxExamined) {
-      result.more = true;
-      result.next.assign(key.data(), key.size());
+      result.has_more = true;
+      result.next_key.assign(key.data(), key.size());
       break;
     }
     ++examined;
@@ -94,13 +94,13 @@ absl::StatusOr<MultiReadResult> ReadRange(storage::StorageEngine* engine,
 
 // Reads the next part of a range that moves to another group. Counts all
 // records of the part, but returns only those written after the log index
-// `moving_after`.
-absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
-                                           storage::StorageEngine* engine,
-                                           const storage::ReadView& view,
-                                           const MultiRead& read) {
+// `changed_after`.
+absl::StatusOr<MultiReadResult> ReadMovingRange(const env::Clock& clock,
+                                                storage::StorageEngine* engine,
+                                                const storage::ReadView& view,
+                                                const MultiRead& read) {
   MultiReadResult result;
-  shard::Contents contents;
+  shard::RangeSummary contents;
   const shard::KeyRange range{read.begin, read.end};
   std::string first;
   MakeDataKey(read.begin, &first);
@@ -112,10 +112,10 @@ absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
     if (!range.Contains(key)) break;
     const bool late = contents.count > 0 && clock.Monotonic() >= end;
     const bool full =
-        bytes >= shard::kPartBytes || result.items.size() >= read.limit;
+        bytes >= shard::kImportPartBytes || result.items.size() >= read.limit;
     if (full || contents.count == kMaxExamined || late) {
-      result.more = true;
-      result.next.assign(key.data(), key.size());
+      result.has_more = true;
+      result.next_key.assign(key.data(), key.size());
       break;
     }
     StoredValue held;
@@ -124,13 +124,13 @@ absl::StatusOr<MultiReadResult> ReadMoving(const env::Clock& clock,
     }
     contents.Add(key, held.tombstone, held.tag, held.value, held.is_record,
                  held.expires);
-    if (held.position.index <= *read.moving_after) continue;
+    if (held.position.index <= *read.changed_after) continue;
     result.items.push_back({.key = std::string(key),
                             .found = !held.tombstone,
                             .tag = held.tag,
                             .value = std::string(held.value),
                             .is_record = held.is_record,
-                            .expires = held.expires});
+                            .expires_at_ms = held.expires});
     bytes += key.size() + held.value.size();
   }
   WR_RETURN_IF_ERROR(it->status());
@@ -146,8 +146,8 @@ absl::StatusOr<MultiReadResult> ReadMany(const env::Clock& clock,
                                          const storage::ReadView& view,
                                          const MultiRead& read,
                                          ReadContext* read_context) {
-  if (read.moving_after.has_value())
-    return ReadMoving(clock, engine, view, read);
+  if (read.changed_after.has_value())
+    return ReadMovingRange(clock, engine, view, read);
   return read.keys.empty() ? ReadRange(engine, view, read, read_context)
                            : ReadKeys(engine, view, read, read_context);
 }

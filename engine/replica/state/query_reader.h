@@ -37,9 +37,9 @@ namespace wringer::replica {
 
 struct QueryJob {
   replication::Ticket ticket;
-  std::string page;            // encoded query::Page
-  ShardEpoch epoch;            // epoch of the client's shard table
-  bool refuses_locked = true;  // see ReadJob
+  std::string page;                 // encoded query::Page
+  ShardEpoch epoch;                 // epoch of the client's shard table
+  bool refuses_locked_keys = true;  // see ReadJob
 };
 
 // The status for a read of a key that a transaction has locked.
@@ -55,20 +55,21 @@ class QueryReader final : private env::TimerTarget {
 
   // Does not yield. The response comes through Host::OnRead, never during this
   // call. For the first page of a query, it is kOutOfRange if the group does
-  // not own the keys, and kAborted if `refuses_locked` is set and a transaction
-  // has locked one of them. Later pages are not checked.
+  // not own the keys, and kAborted if `refuses_locked_keys` is set and a
+  // transaction has locked one of them. Later pages are not checked.
   void Submit(QueryJob job);
   // Drops all views.
   void Stop();
-  std::size_t views() const { return views_.size(); }
+  std::size_t retained_view_count() const { return views_.size(); }
 
  private:
   using View = std::shared_ptr<const storage::ReadView>;
   struct RetainedView {
     View view;
-    std::int64_t time = 0;  // at which it was the newest; ms since 1970
-    Nanos until = 0;
-    std::size_t queries = 0;  // queries that have not read their last page
+    std::int64_t newest_at_ms = 0;  // at which it was the newest; ms since 1970
+    Nanos expires_at = 0;
+    // Queries that have not read their last page.
+    std::size_t active_queries = 0;
   };
 
   void OnTimer(std::uint64_t cookie) override;
@@ -76,40 +77,42 @@ class QueryReader final : private env::TimerTarget {
   absl::StatusOr<ReadResult> ExecutePage(const QueryJob& job);
   // The view of the state that the page asks for; sets `at` to its position in
   // the log. Null if that state is neither kept nor the newest. Sets `time`
-  // to RetainedView::time, or to the present.
-  View Open(const query::Page& page, LogPosition* at, std::int64_t* time) const;
-  struct Progress {
+  // to RetainedView::newest_at_ms, or to the present.
+  View OpenView(const query::Page& page, LogPosition* at,
+                std::int64_t* time) const;
+  struct ScanProgress {
     query::PageScan* scan = nullptr;
     ReadContext read_context;
-    Nanos end = 0;  // deadline of the read
+    Nanos deadline = 0;  // deadline of the read
     // Keys read but not yet charged as CPU time.
     std::size_t uncharged_keys = 0;
-    std::size_t slice = 0;  // the reader yields after this many keys
-    bool late = false;
+    std::size_t keys_per_yield = 0;  // the reader yields after this many keys
+    bool timed_out = false;
     bool corrupt = false;
-    StoredValue held{};  // the last value that was read
+    StoredValue last_value{};  // the last value that was read
   };
   absl::Status Read(const query::Page& page, LogIndex at, std::int64_t time,
                     const storage::ReadView& view, query::PageResult* result);
   // Reads all keys of the page.
   absl::Status ScanRanges(const query::Page& page,
-                          const storage::ReadView& view, Progress* progress);
+                          const storage::ReadView& view,
+                          ScanProgress* progress);
   // Reads only these keys.
   absl::Status LookUp(const std::vector<std::string>& keys, bool backward,
-                      const storage::ReadView& view, Progress* progress);
+                      const storage::ReadView& view, ScanProgress* progress);
   // Passes one key to the scan. Returns false if the page is full, or if
-  // `Progress::late` or `Progress::corrupt` was set.
-  bool Take(Slice key, Slice stored, Progress* progress);
-  void Charge(Progress* progress) const {
+  // `ScanProgress::timed_out` or `ScanProgress::corrupt` was set.
+  bool ScanKey(Slice key, Slice stored, ScanProgress* progress);
+  void ChargeCpu(ScanProgress* progress) const {
     env_->cpu->Charge(options_.cpu.per_scanned *
                       Nanos(std::exchange(progress->uncharged_keys, 0)));
   }
   void RetainView(LogPosition at, View view, std::int64_t time, Nanos until,
                   bool first);
   // Call after the last page of a query.
-  void Release(LogPosition at);
+  void ReleaseView(LogPosition at);
   // Drops the views whose time has passed, and arms the timer for the next one.
-  void Expire();
+  void DropExpiredViews();
 
   const ReplicaOptions& options_;
   env::Env* const env_;
@@ -118,7 +121,7 @@ class QueryReader final : private env::TimerTarget {
   Host* const host_;
   bool stopped_ = false;
   std::deque<QueryJob> waiting_;
-  std::size_t running_ = 0;  // running fibers
+  std::size_t running_fibers_ = 0;  // running fibers
   std::map<LogPosition, RetainedView> views_;
   env::TimerId timer_;
 };

@@ -36,10 +36,10 @@ absl::Status ShardState::Load(storage::StorageEngine* engine) {
     }
   }
   WR_RETURN_IF_ERROR(it->status());
-  next_.reset();
-  stored_ = !intervals.empty();
-  owned_ =
-      stored_ ? Ownership(std::move(intervals)) : Ownership(*initial_shards_);
+  pending_ownership_.reset();
+  has_stored_ranges_ = !intervals.empty();
+  owned_ = has_stored_ranges_ ? Ownership(std::move(intervals))
+                              : Ownership(*initial_shards_);
   return absl::OkStatus();
 }
 
@@ -54,8 +54,8 @@ absl::Status ShardState::Execute(
     result->outcome = wire::Outcome::kUnsupported;
     return absl::OkStatus();
   }
-  next_ = owned_;
-  ChangeResult done{.status = next_->Apply(change)};
+  pending_ownership_ = owned_;
+  ChangeResult done{.status = pending_ownership_->Apply(change)};
   if (change.kind == Change::Kind::kFreeze) done.purge_mark = purge_mark;
   const bool waits = done.status == ChangeResult::Status::kDone &&
                      change.kind == Change::Kind::kFreeze &&
@@ -64,9 +64,9 @@ absl::Status ShardState::Execute(
   if (waits) {
     WR_MARK(kShardAwaitsTxn);
     result->outcome = wire::Outcome::kLocked;
-    next_ = owned_;
-    refused_ = next_->Close(change.keys);
-    refused_ ? Store(effects) : next_.reset();
+    pending_ownership_ = owned_;
+    change_refused_ = pending_ownership_->Close(change.keys);
+    change_refused_ ? Store(effects) : pending_ownership_.reset();
     return absl::OkStatus();
   }
   if (done.status == ChangeResult::Status::kDone) {
@@ -81,12 +81,13 @@ absl::Status ShardState::Execute(
     }
     Store(effects);
     change.records.clear();
-    changed_ = std::move(change);
-    held_ = {};
-    if (watched_) WR_RETURN_IF_ERROR(Count(changed_, engine));
+    last_change_ = std::move(change);
+    range_contents_ = {};
+    if (summarizes_ranges_)
+      WR_RETURN_IF_ERROR(SummarizeRange(last_change_, engine));
   } else {
-    next_.reset();
-    if (done.status == ChangeResult::Status::kContentsDiffer) {
+    pending_ownership_.reset();
+    if (done.status == ChangeResult::Status::kSummaryMismatch) {
       WR_RETURN_IF_ERROR(Discard(change, engine, effects, delta, &done.more));
     }
   }
@@ -100,7 +101,8 @@ absl::Status ShardState::Import(const Change& change, LogPosition position,
                                 storage::WriteBatch* effects,
                                 StateDigest* delta) {
   const std::string& first = change.keys.begin;
-  shard::Contents contents = next_->intervals().at(first).contents;
+  shard::RangeSummary contents =
+      pending_ownership_->intervals().at(first).summary;
   std::string key;
   for (const shard::Record& record : change.records) {
     MakeDataKey(record.key, &key);
@@ -116,21 +118,21 @@ absl::Status ShardState::Import(const Change& change, LogPosition position,
       delta->Remove(key, *before);
     }
     contents.Add(record.key, record.tombstone, record.tag, record.value,
-                 record.is_record, record.expires);
+                 record.is_record, record.expires_at_ms);
     std::string* const stored = effects->PutAt(key);
     EncodeStored({.tombstone = record.tombstone,
                   .tag = record.tag,
                   .position = position,
                   .value = record.value,
                   .is_record = record.is_record,
-                  .expires = record.expires},
+                  .expires = record.expires_at_ms},
                  stored);
     delta->Add(key, *stored);
-    if (record.expires == 0 || WR_PLANTED(kShardLosesExpiry)) continue;
-    MakeExpiryKey(record.expires, record.key, &key);
+    if (record.expires_at_ms == 0 || WR_PLANTED(kShardLosesExpiry)) continue;
+    MakeExpiryKey(record.expires_at_ms, record.key, &key);
     effects->Put(key, Slice());
   }
-  next_->SetContents(first, contents);
+  pending_ownership_->SetSummary(first, contents);
   return absl::OkStatus();
 }
 
@@ -155,7 +157,7 @@ absl::Status ShardState::Drop(const Change& change,
     delta->Remove(it->key(), it->value());
   }
   WR_RETURN_IF_ERROR(it->status());
-  next_->OnEmptied(change.keys.begin);
+  pending_ownership_->OnEmptied(change.keys.begin);
   return absl::OkStatus();
 }
 
@@ -168,7 +170,7 @@ absl::Status ShardState::Discard(const Change& grant,
       copy->second.interval_state != shard::IntervalState::kImporting) {
     return absl::OkStatus();
   }
-  shard::Contents contents = copy->second.contents;
+  shard::RangeSummary contents = copy->second.summary;
   std::string first;
   MakeDataKey(grant.keys.begin, &first);
   const auto it = engine->NewIterator();
@@ -188,17 +190,17 @@ absl::Status ShardState::Discard(const Change& grant,
     delta->Remove(it->key(), it->value());
   }
   WR_RETURN_IF_ERROR(it->status());
-  next_ = owned_;
-  next_->SetContents(grant.keys.begin, contents);
-  refused_ = true;
+  pending_ownership_ = owned_;
+  pending_ownership_->SetSummary(grant.keys.begin, contents);
+  change_refused_ = true;
   Store(effects);
   return absl::OkStatus();
 }
 
 void ShardState::Store(storage::WriteBatch* effects) {
-  const Ownership::Intervals& now = next_->intervals();
+  const Ownership::Intervals& now = pending_ownership_->intervals();
   const Ownership::Intervals before =
-      stored_ ? owned_.intervals() : Ownership::Intervals();
+      has_stored_ranges_ ? owned_.intervals() : Ownership::Intervals();
   std::string key;
   for (const auto& [first, interval] : before) {
     if (now.contains(first)) continue;
@@ -213,8 +215,8 @@ void ShardState::Store(storage::WriteBatch* effects) {
   }
 }
 
-absl::Status ShardState::Count(const Change& change,
-                               storage::StorageEngine* engine) {
+absl::Status ShardState::SummarizeRange(const Change& change,
+                                        storage::StorageEngine* engine) {
   if (change.kind != Change::Kind::kFreeze &&
       change.kind != Change::Kind::kGrant) {
     return absl::OkStatus();
@@ -230,18 +232,18 @@ absl::Status ShardState::Count(const Change& change,
     if (!DecodeStored(it->value(), &item)) {
       return absl::DataLossError("a stored value cannot be read");
     }
-    held_.Add(key, item.tombstone, item.tag, item.value, item.is_record,
-              item.expires);
+    range_contents_.Add(key, item.tombstone, item.tag, item.value,
+                        item.is_record, item.expires);
   }
   return it->status();
 }
 
 bool ShardState::Commit() {
-  if (!next_.has_value()) return false;
-  owned_ = *std::move(next_);
-  next_.reset();
-  stored_ = true;
-  return !std::exchange(refused_, false);
+  if (!pending_ownership_.has_value()) return false;
+  owned_ = *std::move(pending_ownership_);
+  pending_ownership_.reset();
+  has_stored_ranges_ = true;
+  return !std::exchange(change_refused_, false);
 }
 
 }  // namespace wringer::replica

@@ -30,7 +30,7 @@ class ShardState {
   ShardState(const std::optional<std::vector<shard::KeyRange>>& initial_shards,
              bool watched)
       : initial_shards_(initial_shards),
-        watched_(watched),
+        summarizes_ranges_(watched),
         owned_(initial_shards ? shard::Ownership(*initial_shards)
                               : shard::Ownership()) {}
 
@@ -57,10 +57,10 @@ class ShardState {
   // even one that only imports or drops records.
   bool Commit();
   // The last change, without its records.
-  const shard::Change& changed() const { return changed_; }
+  const shard::Change& last_change() const { return last_change_; }
   // The group's data in the range when the range was frozen or granted. Empty
   // unless `watched`.
-  const shard::Contents& held() const { return held_; }
+  const shard::RangeSummary& range_contents() const { return range_contents_; }
 
  private:
   absl::Status Import(const shard::Change& change, LogPosition position,
@@ -76,19 +76,21 @@ class ShardState {
                        storage::StorageEngine* engine,
                        storage::WriteBatch* effects, StateDigest* delta,
                        bool* more);
-  absl::Status Count(const shard::Change& change,
-                     storage::StorageEngine* engine);
-  // Stores the intervals of `next_` that differ from the stored ones.
+  absl::Status SummarizeRange(const shard::Change& change,
+                              storage::StorageEngine* engine);
+  // Stores the intervals of `pending_ownership_` that differ from the stored
+  // ones.
   void Store(storage::WriteBatch* effects);
 
   const std::optional<std::vector<shard::KeyRange>> initial_shards_;
-  const bool watched_;
+  const bool summarizes_ranges_;
   shard::Ownership owned_;
-  bool stored_ = false;
-  std::optional<shard::Ownership> next_;
-  bool refused_ = false;     // next_ is a side effect of a refused change
-  shard::Change changed_{};  // the change that produced next_
-  shard::Contents held_{};
+  bool has_stored_ranges_ = false;
+  std::optional<shard::Ownership> pending_ownership_;
+  // pending_ownership_ is a side effect of a refused change.
+  bool change_refused_ = false;
+  shard::Change last_change_{};  // the change that produced pending_ownership_
+  shard::RangeSummary range_contents_{};
 };
 
 }  // namespace wringer::replica

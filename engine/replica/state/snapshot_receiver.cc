@@ -40,7 +40,7 @@ void SnapshotReceiver::Run() {
     const absl::Status status = Store(part);
     storing_ = false;
     last_part_at_ = env_->clock->Monotonic();
-    if (!status.ok()) return host_->OnStateFailed(status);
+    if (!status.ok()) return host_->OnStorageEngineFailed(status);
   }
 }
 
@@ -48,7 +48,7 @@ void SnapshotReceiver::DropAbandoned() {
   if (!incoming_.has_value() || storing_) return;
   // The applier would refuse a stale snapshot, so it is not worth a long wait.
   const bool stale =
-      !incoming_->diverged && incoming_->at <= applier_->applied();
+      !incoming_->diverged && incoming_->position <= applier_->applied();
   const Nanos silence = env_->clock->Monotonic() - last_part_at_;
   if (silence >= (stale ? kSecond : kAbandonedAfter)) incoming_.reset();
 }
@@ -58,42 +58,44 @@ absl::Status SnapshotReceiver::Store(const SnapshotWrite& part) {
     if (incoming_.has_value()) WR_MARK(kSnapshotInterrupted);
     incoming_.reset();  // the engine allows only one Replacement at a time
     incoming_.emplace(IncomingSnapshot{
-        .at = part.at,
+        .position = part.position,
         .diverged = part.diverged,
-        .stored = 0,
-        .reader =
-            SnapshotReader(part.at, options_.limits.snapshot_record_bytes),
+        .stored_bytes = 0,
+        .reader = SnapshotReader(part.position,
+                                 options_.limits.snapshot_record_bytes),
         .contents = engine_->Replace()});
   }
-  const bool follows = incoming_.has_value() && incoming_->at == part.at &&
-                       incoming_->stored == part.offset;
+  const bool follows = incoming_.has_value() &&
+                       incoming_->position == part.position &&
+                       incoming_->stored_bytes == part.offset;
   if (!follows) {
-    Refuse(part.at, absl::DataLossError("a part is missing"));
+    Refuse(part.position, absl::DataLossError("a part is missing"));
     return absl::OkStatus();
   }
-  run_.Clear();
-  absl::Status read = incoming_->reader.Read(part.bytes, &run_);
+  record_batch_.Clear();
+  absl::Status read = incoming_->reader.Read(part.bytes, &record_batch_);
   if (read.ok() && part.last) read = incoming_->reader.Finish();
   if (!read.ok()) {
     host_->OnSnapshotCorrupt(read);
-    Refuse(part.at, read);
+    Refuse(part.position, read);
     return absl::OkStatus();
   }
-  if (!run_.empty()) {
-    const absl::Status added = incoming_->contents->Add(run_);
+  if (!record_batch_.empty()) {
+    const absl::Status added = incoming_->contents->Add(record_batch_);
     if (absl::IsResourceExhausted(added)) {
-      RefuseForSpace(part.at, added);
+      RefuseForSpace(part.position, added);
       return absl::OkStatus();
     }
     WR_RETURN_IF_ERROR(added);
   }
-  incoming_->stored += part.bytes.size();
+  incoming_->stored_bytes += part.bytes.size();
   RecordProgress();
   if (!part.last) {
-    host_->Step(SnapshotStored{.at = part.at, .upto = incoming_->stored});
+    host_->Step(SnapshotStored{.position = part.position,
+                               .stored_bytes = incoming_->stored_bytes});
     return absl::OkStatus();
   }
-  applier_->Install({.at = part.at,
+  applier_->Install({.position = part.position,
                      .contents = std::move(incoming_->contents),
                      .diverged = part.diverged});
   incoming_.reset();
@@ -101,13 +103,15 @@ absl::Status SnapshotReceiver::Store(const SnapshotWrite& part) {
 }
 
 void SnapshotReceiver::RecordProgress() {
-  if (incoming_->at > newest_) {
-    newest_ = incoming_->at;
-    newest_stored_ = 0;
+  if (incoming_->position > newest_snapshot_) {
+    newest_snapshot_ = incoming_->position;
+    newest_stored_bytes_ = 0;
   }
-  if (incoming_->at < newest_ || incoming_->stored <= newest_stored_) return;
-  progress_ += incoming_->stored - newest_stored_;
-  newest_stored_ = incoming_->stored;
+  if (incoming_->position < newest_snapshot_ ||
+      incoming_->stored_bytes <= newest_stored_bytes_)
+    return;
+  received_bytes_ += incoming_->stored_bytes - newest_stored_bytes_;
+  newest_stored_bytes_ = incoming_->stored_bytes;
 }
 
 // The model asks for the snapshot again as soon as it is refused. So wait
@@ -122,7 +126,7 @@ void SnapshotReceiver::RefuseForSpace(LogPosition at, const absl::Status& why) {
 void SnapshotReceiver::Refuse(LogPosition at, const absl::Status& why) {
   incoming_.reset();
   env_->trace->Log(env::Component::kNode, "snapshot.refused", why.message());
-  host_->Step(SnapshotInstalled{.at = at, .ok = false});
+  host_->Step(SnapshotInstalled{.position = at, .ok = false});
 }
 
 }  // namespace wringer::replica

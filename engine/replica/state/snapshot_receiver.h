@@ -50,13 +50,13 @@ class SnapshotReceiver {
   // Bytes of snapshots stored since the boot. If a transfer restarts, bytes
   // that were stored before are not counted again, so this grows only with real
   // progress.
-  std::uint64_t progress() const { return progress_; }
+  std::uint64_t received_bytes() const { return received_bytes_; }
 
  private:
   struct IncomingSnapshot {
-    LogPosition at;
+    LogPosition position;
     bool diverged = false;
-    std::uint64_t stored = 0;
+    std::uint64_t stored_bytes = 0;
     SnapshotReader reader;
     std::unique_ptr<storage::Replacement> contents;
   };
@@ -79,11 +79,11 @@ class SnapshotReceiver {
   Nanos last_part_at_ = 0;  // when the last part had been stored
   env::Mailbox<replication::SnapshotWrite> parts_;
   std::optional<IncomingSnapshot> incoming_;
-  storage::WriteBatch run_;  // a member to reuse its memory
-  std::uint64_t progress_ = 0;
+  storage::WriteBatch record_batch_;  // a member to reuse its memory
+  std::uint64_t received_bytes_ = 0;
   // The newest snapshot that began to arrive, and how many bytes were stored.
-  LogPosition newest_;
-  std::uint64_t newest_stored_ = 0;
+  LogPosition newest_snapshot_;
+  std::uint64_t newest_stored_bytes_ = 0;
 };
 
 }  // namespace wringer::replica

@@ -39,7 +39,7 @@ void SnapshotSender::OnTimer(std::uint64_t cookie) {
   const Nanos now = env_->clock->Monotonic();
   if (!serving_) {
     std::erase_if(streams_, [now](const auto& item) {
-      return item.second.last_asked + kIdleViewLifetime <= now;
+      return item.second.last_requested_at + kIdleViewLifetime <= now;
     });
   }
   if (streams_.empty()) return;
@@ -52,15 +52,15 @@ void SnapshotSender::Run() {
     serving_ = true;
     const absl::Status status = Serve(request);
     serving_ = false;
-    if (!status.ok()) return host_->OnStateFailed(status);
+    if (!status.ok()) return host_->OnStorageEngineFailed(status);
   }
 }
 
 absl::Status SnapshotSender::Serve(const SnapshotRead& request) {
-  const bool fresh = request.at == LogPosition{};
+  const bool fresh = request.position == LogPosition{};
   if (fresh) streams_.erase(request.peer);
   Stream& stream = streams_[request.peer];
-  stream.last_asked = env_->clock->Monotonic();
+  stream.last_requested_at = env_->clock->Monotonic();
   if (timer_.value() == 0) {
     timer_ = env_->fibers->ArmTimer(kIdleViewLifetime, this, 0);
   }
@@ -70,8 +70,8 @@ absl::Status SnapshotSender::Serve(const SnapshotRead& request) {
   }
   SnapshotPart part;
   part.peer = request.peer;
-  if (stream.at != request.at && !fresh) {
-    part.gone = true;
+  if (stream.position != request.position && !fresh) {
+    part.snapshot_gone = true;
     host_->Step(std::move(part));
     return absl::OkStatus();
   }
@@ -79,11 +79,12 @@ absl::Status SnapshotSender::Serve(const SnapshotRead& request) {
     WR_RETURN_IF_ERROR(Open(stream));
   }
   WR_RETURN_IF_ERROR(Advance(stream, request.offset, request.max_bytes));
-  part.at = stream.at;
+  part.position = stream.position;
   part.offset = request.offset;
   part.config = stream.config;
-  part.bytes = stream.bytes.substr(0, request.max_bytes);
-  part.last = stream.writer.ended() && part.bytes.size() == stream.bytes.size();
+  part.bytes = stream.buffer.substr(0, request.max_bytes);
+  part.last =
+      stream.writer.ended() && part.bytes.size() == stream.buffer.size();
   host_->Step(std::move(part));
   return absl::OkStatus();
 }
@@ -98,7 +99,7 @@ absl::Status SnapshotSender::Open(Stream& stream) {
     if (cursor.has_value() && !DecodeCursor(*cursor, &applied)) {
       return absl::DataLossError("the applied cursor cannot be read");
     }
-    stream.at = applied.applied;
+    stream.position = applied.applied;
     WR_ASSIGN_OR_RETURN(std::optional<std::string> config,
                         engine_->Get(kConfigKey, stream.view.get()));
     stream.config = std::move(config).value_or(std::string());
@@ -108,7 +109,7 @@ absl::Status SnapshotSender::Open(Stream& stream) {
       WR_PLANTED(kSnapshotMixesStates) ? nullptr : stream.view.get());
   stream.records->SeekToFirst();
   stream.writer = SnapshotWriter(stream.without_data);
-  stream.bytes.clear();
+  stream.buffer.clear();
   stream.offset = 0;
   return absl::OkStatus();
 }
@@ -116,13 +117,13 @@ absl::Status SnapshotSender::Open(Stream& stream) {
 absl::Status SnapshotSender::Advance(Stream& stream, std::uint64_t offset,
                                      std::size_t wanted) {
   while (!stream.writer.ended() || stream.offset < offset) {
-    const std::uint64_t held_to = stream.offset + stream.bytes.size();
+    const std::uint64_t held_to = stream.offset + stream.buffer.size();
     const std::uint64_t skip = std::min(held_to, offset) - stream.offset;
-    stream.bytes.erase(0, skip);
+    stream.buffer.erase(0, skip);
     stream.offset += skip;
-    if (stream.writer.ended() || stream.bytes.size() >= wanted) break;
+    if (stream.writer.ended() || stream.buffer.size() >= wanted) break;
     WR_RETURN_IF_ERROR(
-        stream.writer.Append(stream.records.get(), wanted, &stream.bytes));
+        stream.writer.Append(stream.records.get(), wanted, &stream.buffer));
   }
   return absl::OkStatus();
 }

@@ -29,20 +29,20 @@ class SnapshotSender : private env::TimerTarget {
   void Submit(replication::SnapshotRead request);
   void Stop() { stopped_ = true; }
 
-  std::size_t held() const { return streams_.size(); }
+  std::size_t open_streams() const { return streams_.size(); }
 
  private:
   // One snapshot being sent to one peer.
   struct Stream {
     bool without_data = false;
-    LogPosition at;
+    LogPosition position;
     std::string config;
     std::unique_ptr<storage::ReadView> view;
     std::unique_ptr<storage::Iterator> records;
     SnapshotWriter writer;
-    std::string bytes;         // buffered part of the stream
+    std::string buffer;        // buffered part of the stream
     std::uint64_t offset = 0;  // position of bytes[0] in the stream
-    Nanos last_asked = 0;
+    Nanos last_requested_at = 0;
   };
 
   void OnTimer(std::uint64_t cookie) override;

@@ -51,12 +51,12 @@ absl::Status SnapshotWriter::Append(storage::Iterator* records,
       writer.Bytes(records->value());
     }
     writer.Flush();
-    ++count_;
+    ++record_count_;
   }
   WR_RETURN_IF_ERROR(records->status());
   if (!more()) {
     writer.Bytes(Slice());
-    writer.Varint(count_);
+    writer.Varint(record_count_);
     writer.Flush();
     ended_ = true;
   }
@@ -66,10 +66,10 @@ absl::Status SnapshotWriter::Append(storage::Iterator* records,
 }
 
 absl::Status SnapshotReader::Read(Slice piece, storage::WriteBatch* run) {
-  rest_.append(piece.data(), piece.size());
+  unparsed_bytes_.append(piece.data(), piece.size());
   std::size_t used = 0;
   while (!at_end_) {
-    Reader in(Slice(rest_).substr(used));
+    Reader in(Slice(unparsed_bytes_).substr(used));
     const Slice key = in.Bytes();
     if (!in.ok()) break;  // the rest is in the next piece
     if (key.empty()) {
@@ -80,18 +80,19 @@ absl::Status SnapshotReader::Read(Slice piece, storage::WriteBatch* run) {
     if (!in.ok()) break;
     WR_RETURN_IF_ERROR(OnRecord(key, value));
     run->Put(key, value);
-    used = rest_.size() - in.remaining();
+    used = unparsed_bytes_.size() - in.remaining();
   }
-  crc_ = Crc32c(Slice(rest_).substr(0, used), crc_);
-  rest_.erase(0, used);
-  if (rest_.size() > record_bytes_) return Malformed("a record is too long");
+  crc_ = Crc32c(Slice(unparsed_bytes_).substr(0, used), crc_);
+  unparsed_bytes_.erase(0, used);
+  if (unparsed_bytes_.size() > max_record_bytes_)
+    return Malformed("a record is too long");
   return absl::OkStatus();
 }
 
 absl::Status SnapshotReader::OnRecord(Slice key, Slice value) {
   if (key <= Slice(last_key_)) return Malformed("records out of order");
   last_key_.assign(key.data(), key.size());
-  ++count_;
+  ++record_count_;
   if (key == kCursorKey && !DecodeCursor(value, &cursor_)) {
     return Malformed("the cursor cannot be read");
   }
@@ -100,16 +101,19 @@ absl::Status SnapshotReader::OnRecord(Slice key, Slice value) {
 }
 
 absl::Status SnapshotReader::Finish() const {
-  if (!at_end_ || rest_.size() < kCrcBytes) return Malformed("it is too short");
-  const Slice end = Slice(rest_).substr(0, rest_.size() - kCrcBytes);
-  Reader crc(Slice(rest_).substr(end.size()));
+  if (!at_end_ || unparsed_bytes_.size() < kCrcBytes)
+    return Malformed("it is too short");
+  const Slice end =
+      Slice(unparsed_bytes_).substr(0, unparsed_bytes_.size() - kCrcBytes);
+  Reader crc(Slice(unparsed_bytes_).substr(end.size()));
   if (crc.U32() != Crc32c(end, crc_)) return Malformed("wrong checksum");
   Reader in(end);
   in.Bytes();
-  if (in.Varint() != count_ || !in.done()) {
+  if (in.Varint() != record_count_ || !in.done()) {
     return Malformed("wrong number of records");
   }
-  if (cursor_.applied != at_) return Malformed("the log position differs");
+  if (cursor_.applied != position_)
+    return Malformed("the log position differs");
   if (cursor_.digest.has_value() && *cursor_.digest != digest_) {
     return Malformed("the digest differs");
   }

@@ -42,7 +42,7 @@ class SnapshotWriter {
 
  private:
   bool without_data_;
-  std::uint64_t count_ = 0;
+  std::uint64_t record_count_ = 0;
   std::uint32_t crc_ = 0;
   bool ended_ = false;
 };
@@ -54,7 +54,7 @@ class SnapshotReader {
   // `at` is the log position that the snapshot must have. A record that needs
   // more than `record_bytes` is treated as corruption.
   SnapshotReader(LogPosition at, std::size_t record_bytes)
-      : at_(at), record_bytes_(record_bytes) {}
+      : position_(at), max_record_bytes_(record_bytes) {}
 
   // Adds the records that `piece` completes to `*run`.
   absl::Status Read(Slice piece, storage::WriteBatch* run);
@@ -65,13 +65,13 @@ class SnapshotReader {
  private:
   absl::Status OnRecord(Slice key, Slice value);
 
-  const LogPosition at_;
-  const std::size_t record_bytes_;
-  std::string rest_;      // an incomplete record, or the end marker
-  std::string last_key_;  // key of the last record read
-  std::uint64_t count_ = 0;
-  std::uint32_t crc_ = 0;  // CRC of all bytes before `rest_`
-  bool at_end_ = false;    // `rest_` begins with the end marker
+  const LogPosition position_;
+  const std::size_t max_record_bytes_;
+  std::string unparsed_bytes_;  // an incomplete record, or the end marker
+  std::string last_key_;        // key of the last record read
+  std::uint64_t record_count_ = 0;
+  std::uint32_t crc_ = 0;  // CRC of all bytes before `unparsed_bytes_`
+  bool at_end_ = false;    // `unparsed_bytes_` begins with the end marker
   AppliedCursor cursor_;
   StateDigest digest_;
 };

@@ -44,7 +44,7 @@ struct StoredValue {
   LogPosition position;
   Slice value;  // a view into what was decoded
   bool is_record = false;
-  std::int64_t expires = 0;  // txn::Version::expires
+  std::int64_t expires = 0;  // txn::Version::expires_at_ms
 };
 
 void EncodeStored(const StoredValue& stored, std::string* out);
@@ -60,7 +60,8 @@ class ReadContext {
   // Shows values as they are stored.
   ReadContext() = default;
   // `now` is in ms since 1970. `purged`: see wire::AbsentTag.
-  ReadContext(std::int64_t now, LogIndex purged) : now_(now), purged_(purged) {}
+  ReadContext(std::int64_t now, LogIndex purged)
+      : now_(now), purge_mark_(purged) {}
 
   // Decodes `bytes`, where nullopt means that nothing is stored for the key.
   // A missing key and an expired value become tombstones. Returns false if the
@@ -69,11 +70,11 @@ class ReadContext {
     if (!bytes.has_value()) {
       *seen = StoredValue();
       seen->tombstone = true;
-      seen->tag = wire::AbsentTag(purged_);
+      seen->tag = wire::AbsentTag(purge_mark_);
       return true;
     }
     if (!DecodeStored(*bytes, seen)) return false;
-    if (seen->expires != 0 && seen->expires <= now_) Hide(seen);
+    if (seen->expires != 0 && seen->expires <= now_) ConvertToTombstone(seen);
     return true;
   }
 
@@ -84,26 +85,26 @@ class ReadContext {
  private:
   // Makes `expired` the tombstone that its deletion will store, so that no
   // client can tell whether the deletion has happened yet.
-  void Hide(StoredValue* expired);
+  void ConvertToTombstone(StoredValue* expired);
 
   std::int64_t now_ = 0;
-  LogIndex purged_;
+  LogIndex purge_mark_;
   bool saw_expired_ = false;
 };
 
-void EncodeVersioned(const replication::Versioned& v, std::string* out);
-bool DecodeVersioned(Slice bytes, replication::Versioned* v);
+void EncodeVersioned(const replication::VersionedValue& v, std::string* out);
+bool DecodeVersioned(Slice bytes, replication::VersionedValue* v);
 
 // A digest of a set of (key, stored bytes) pairs. It does not depend on their
 // order, so it can be updated with each change.
 class StateDigest {
  public:
-  void Add(Slice key, Slice stored) { sum_ += Item(key, stored); }
-  void Remove(Slice key, Slice stored) { sum_ -= Item(key, stored); }
+  void Add(Slice key, Slice stored) { sum_ += HashItem(key, stored); }
+  void Remove(Slice key, Slice stored) { sum_ -= HashItem(key, stored); }
   // Removes `former` and adds `stored`.
   void Replace(Slice key, Slice former, Slice stored) {
     const std::uint64_t hash = Hash64(key);
-    sum_ += Item(hash, stored) - Item(hash, former);
+    sum_ += HashItem(hash, stored) - HashItem(hash, former);
   }
   // Adds the changes that another digest has collected.
   void Merge(const StateDigest& changes) { sum_ += changes.sum_; }
@@ -113,10 +114,10 @@ class StateDigest {
   bool operator==(const StateDigest&) const = default;
 
  private:
-  static std::uint64_t Item(Slice key, Slice stored) {
-    return Item(Hash64(key), stored);
+  static std::uint64_t HashItem(Slice key, Slice stored) {
+    return HashItem(Hash64(key), stored);
   }
-  static std::uint64_t Item(std::uint64_t key_hash, Slice stored) {
+  static std::uint64_t HashItem(std::uint64_t key_hash, Slice stored) {
     return Mix64(Hash64(stored, key_hash));
   }
   std::uint64_t sum_ = 0;
@@ -132,7 +133,7 @@ bool DecodeCursor(Slice bytes, AppliedCursor* cursor);
 
 struct StoreSummary {
   // The greatest time of any version that was ever stored, hints included.
-  std::uint64_t newest = 0;
+  std::uint64_t max_version_time = 0;
   StateDigest digest;  // of the user data
 };
 void EncodeSummary(const StoreSummary& summary, std::string* out);

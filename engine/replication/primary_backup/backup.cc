@@ -13,31 +13,32 @@
 namespace wringer::replication::primary_backup {
 
 void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
-  if (leads() || latched_) return;
+  if (leads() || log_failed_) return;
   if (view_.primary == kNoNode) view_.primary = from;
   // An epoch has only one primary, so ignore messages from any other node.
   if (view_.primary != from) return;
   OnPrimaryContact(ready);
-  primary_safe_ = std::max(primary_safe_, append.safe);
-  if (intake_.installing()) return;
+  primary_safe_index_ = std::max(primary_safe_index_, append.safe_index);
+  if (snapshot_download_.installing()) return;
   if (!LogMatches(from, append, ready)) {
     // A heartbeat during a snapshot refers to no entry. Answer its read round,
     // which asks only for the epoch, or reads would wait for the snapshot.
     const bool heartbeat =
         append.prev == LogPosition{} && append.entries.empty();
-    if (!heartbeat || append.round == 0) return;
-    round_seen_ = std::max(round_seen_, append.round);
+    if (!heartbeat || append.read_round == 0) return;
+    last_seen_round_ = std::max(last_seen_round_, append.read_round);
     return Acknowledge(from, {}, {}, MetaPromise(), ready);
   }
   if (!AcceptEntries(from, append, ready)) return;
 
   const LogIndex end = append.prev.index + append.entries.size();
-  matched_ = std::max(matched_, end);
-  if (matched_ >= std::max(safe_, applied_)) wants_snapshot_ = false;
-  AdvanceBackup(ready);
-  const bool new_round = append.round > round_seen_;
-  round_seen_ = std::max(round_seen_, append.round);
-  const LogIndex held = std::min(durable_, matched_);
+  match_index_ = std::max(match_index_, end);
+  if (match_index_ >= std::max(safe_index_, applied_index_))
+    wants_snapshot_ = false;
+  AdvanceBackupCommit(ready);
+  const bool new_round = append.read_round > last_seen_round_;
+  last_seen_round_ = std::max(last_seen_round_, append.read_round);
+  const LogIndex held = std::min(durable_index_, match_index_);
   Promise promise = MetaPromise();
   // Answer a heartbeat or a new read round (reads.cc) at once, without waiting
   // for the disk.
@@ -46,7 +47,7 @@ void PrimaryBackup::OnAppend(NodeId from, const Append& append, Ready& ready) {
   }
   if (append.entries.empty()) return;
   const LogPosition at{log_.TermAt(end), end};
-  if (relayed_ != nullptr) return ForwardOrAck(at, ready);
+  if (current_relay_ != nullptr) return ForwardOrAck(at, ready);
   if (model_options_.acked_by == AckedBy::kRemoteWrite) {
     promise.written = at;
     Acknowledge(from, end, held, promise, ready);
@@ -66,22 +67,23 @@ void PrimaryBackup::OnPrimaryContact(Ready& ready) {
 bool PrimaryBackup::LogMatches(NodeId from, const Append& append,
                                Ready& ready) {
   const LogPosition prev = append.prev;
-  if (log_.Holds(prev)) return true;
+  if (log_.Contains(prev)) return true;
   if (prev.index <= log_.last().index &&
       WR_MUTANT(kPbRejoinWithoutEpochCheck)) {
     return true;
   }
   Reject reject;
-  reject.rejected = prev.index;
+  reject.rejected_index = prev.index;
   if (prev.index < log_.base().index) {
     if (MatchesAtBase(append)) return true;
     reject.hint = log_.base();
-    reject.at_base = true;
+    reject.hint_is_log_base = true;
   } else {
     const bool beyond = prev.index > log_.last().index;
     reject.hint =
         log_.LastAtOrBelow(prev.term, beyond ? log_.last().index : prev.index);
-    reject.needs_snapshot = !beyond && prev.index <= std::max(safe_, applied_);
+    reject.needs_snapshot =
+        !beyond && prev.index <= std::max(safe_index_, applied_index_);
   }
   SendReject(from, reject, ready);
   return false;
@@ -92,7 +94,7 @@ bool PrimaryBackup::LogMatches(NodeId from, const Append& append,
 // earlier in this epoch, or if the primary has the entry at this log's base.
 bool PrimaryBackup::MatchesAtBase(const Append& append) const {
   const LogPosition base = log_.base();
-  if (matched_ >= base.index) return true;
+  if (match_index_ >= base.index) return true;
   for (const LogEntry& entry : append.entries) {
     if (entry.index == base.index) return entry.term == base.term;
   }
@@ -107,13 +109,13 @@ bool PrimaryBackup::AcceptEntries(NodeId from, const Append& append,
       // A late or repeated message must not remove entries that later messages
       // added.
       if (log_.TermAt(entry.index) == entry.term) continue;
-      if (entry.index <= std::max(safe_, applied_)) {
+      if (entry.index <= std::max(safe_index_, applied_index_)) {
         SendReject(from, AskForSnapshot(append.prev.index), ready);
         return false;
       }
       WR_MARK(kPrimaryBackupTruncates);
       log_.TruncateAfter(entry.index.prev());
-      durable_ = std::min(durable_, entry.index.prev());
+      durable_index_ = std::min(durable_index_, entry.index.prev());
       // The driver truncates before it appends, so this step must not have
       // appended entries yet.
       WR_CHECK(ready.append.empty());
@@ -123,9 +125,10 @@ bool PrimaryBackup::AcceptEntries(NodeId from, const Append& append,
     // After corruption the log may end before the last executed entry. The log
     // then cannot show a conflict, so compare with the term of that executed
     // entry.
-    const bool differs = entry.index == applied_ ? entry.term != applied_term_
-                                                 : entry.term > applied_term_;
-    if (entry.index <= applied_ && differs) {
+    const bool differs = entry.index == applied_index_
+                             ? entry.term != applied_term_
+                             : entry.term > applied_term_;
+    if (entry.index <= applied_index_ && differs) {
       SendReject(from, AskForSnapshot(append.prev.index), ready);
       return false;
     }
@@ -135,21 +138,22 @@ bool PrimaryBackup::AcceptEntries(NodeId from, const Append& append,
   return true;
 }
 
-void PrimaryBackup::AdvanceBackup(Ready& ready) {
+void PrimaryBackup::AdvanceBackupCommit(Ready& ready) {
   if (leads()) return;
-  const LogIndex settled = std::min({primary_safe_, matched_, durable_});
-  SetSafe(settled, ready);
-  ReleaseBoundedReads(ready);
-  const bool caught_up = settled >= primary_safe_ && settled.value() > 0 &&
-                         view_.primary != kNoNode &&
+  const LogIndex settled =
+      std::min({primary_safe_index_, match_index_, durable_index_});
+  SetSafeIndex(settled, ready);
+  ServeBoundedReads(ready);
+  const bool caught_up = settled >= primary_safe_index_ &&
+                         settled.value() > 0 && view_.primary != kNoNode &&
                          view_.primary != options_.self;
-  if (chained() && may_lack_acked_) CompareAfterRestart(caught_up, ready);
+  if (chained() && may_lack_acked_) MaybeClearMayLackAcked(caught_up, ready);
   // Clear `lost_data_` only if this backup has all acknowledged entries.
-  // Reaching `primary_safe_` does not prove that, because a restarted primary
-  // reports only its last checkpoint. The backup also needs an entry of this
-  // epoch.
+  // Reaching `primary_safe_index_` does not prove that, because a restarted
+  // primary reports only its last checkpoint. The backup also needs an entry of
+  // this epoch.
   if (!lost_data_ || !caught_up ||
-      !log_.Holds({epoch(), std::min(matched_, durable_)})) {
+      !log_.Contains({epoch(), std::min(match_index_, durable_index_)})) {
     return;
   }
   // A node that has lost its disk has also lost its epoch. It may be following
@@ -164,14 +168,14 @@ void PrimaryBackup::Acknowledge(NodeId to, LogIndex written, LogIndex durable,
   Ack ack;
   ack.written = written;
   ack.durable = durable;
-  ack.applied = std::min(applied_, matched_);
-  ack.round = round_seen_;
+  ack.applied = std::min(applied_index_, match_index_);
+  ack.read_round = last_seen_round_;
   Send(to, {epoch(), ack}, promise, ready);
 }
 
 Reject PrimaryBackup::AskForSnapshot(LogIndex rejected) const {
   Reject reject;
-  reject.rejected = rejected;
+  reject.rejected_index = rejected;
   reject.hint = log_.base();
   reject.needs_snapshot = true;
   return reject;
@@ -188,60 +192,65 @@ void PrimaryBackup::SendReject(NodeId to, Reject reject, Ready& ready) {
 // That is the case if the backup's state is newer, or if its log contains `at`.
 // Replacing such a log could lose later entries that were acknowledged. A
 // diverged backup always needs the snapshot.
-bool PrimaryBackup::AlreadyHolds(LogPosition at) {
+bool PrimaryBackup::SkipSnapshotIfHeld(LogPosition at) {
   if (wants_snapshot_) return false;
-  if (at.index <= safe_) return true;
-  if (!log_.Holds(at)) return false;
+  if (at.index <= safe_index_) return true;
+  if (!log_.Contains(at)) return false;
   WR_MARK(kPrimaryBackupSnapshotHeld);
-  intake_.Reset();
-  matched_ = std::max(matched_, at.index);
+  snapshot_download_.Reset();
+  match_index_ = std::max(match_index_, at.index);
   return true;
 }
 
 void PrimaryBackup::OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk,
                                     Ready& ready) {
-  if (leads() || latched_) return;
+  if (leads() || log_failed_) return;
   if (view_.primary == kNoNode) view_.primary = from;
   if (view_.primary != from) return;
   OnPrimaryContact(ready);
-  if (intake_.installing()) return;
+  if (snapshot_download_.installing()) return;
   // Ignore `chunk.diverged` if this backup has caught up since, because then
   // the message is outdated.
-  const bool agrees = matched_ >= std::max(safe_, applied_);
+  const bool agrees = match_index_ >= std::max(safe_index_, applied_index_);
   if (chunk.diverged && !agrees) wants_snapshot_ = true;
   // Corruption may have truncated the log to before the applied state. Then
   // only a snapshot gives the log a new base. Accept this snapshot although it
   // is old: the primary may need this node's acknowledgements before it can
   // execute more entries.
-  if (log_.last().index < chunk.at.index && chunk.at.index <= safe_) {
+  if (log_.last().index < chunk.position.index &&
+      chunk.position.index <= safe_index_) {
     wants_snapshot_ = true;
   }
-  if (AlreadyHolds(chunk.at)) {
-    Send(from, {epoch(), SnapshotAck{chunk.at, 0, true}}, MetaPromise(), ready);
+  if (SkipSnapshotIfHeld(chunk.position)) {
+    Send(from, {epoch(), SnapshotAck{chunk.position, 0, true}}, MetaPromise(),
+         ready);
     return;
   }
   install_epoch_ = view_.epoch;
-  const bool next = intake_.Take(
-      from, {chunk.at, chunk.offset, chunk.bytes, chunk.last, wants_snapshot_},
+  const bool next = snapshot_download_.AcceptPart(
+      from,
+      {chunk.position, chunk.offset, chunk.bytes, chunk.last, wants_snapshot_},
       ready);
-  if (!next) SendSnapshotAck(from, chunk.at, ready);
+  if (!next) SendSnapshotAck(from, chunk.position, ready);
 }
 
 void PrimaryBackup::SendSnapshotAck(NodeId to, LogPosition at, Ready& ready) {
-  Send(to, {epoch(), SnapshotAck{at, intake_.Stored(at), false}}, MetaPromise(),
-       ready);
+  Send(to,
+       {epoch(), SnapshotAck{at, snapshot_download_.StoredBytes(at), false}},
+       MetaPromise(), ready);
 }
 
-void PrimaryBackup::OnStored(const SnapshotStored& stored, Ready& ready) {
+void PrimaryBackup::OnSnapshotStored(const SnapshotStored& stored,
+                                     Ready& ready) {
   const bool backup = !leads() && view_.primary != kNoNode;
-  if (intake_.OnStored(stored) && backup) {
-    SendSnapshotAck(view_.primary, stored.at, ready);
+  if (snapshot_download_.OnStored(stored) && backup) {
+    SendSnapshotAck(view_.primary, stored.position, ready);
   }
 }
 
-void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
-                                Ready& ready) {
-  intake_.Reset();
+void PrimaryBackup::OnSnapshotInstalled(const SnapshotInstalled& installed,
+                                        Ready& ready) {
+  snapshot_download_.Reset();
   if (!installed.ok) {
     // The replica refused the snapshot, for example because it was corrupted,
     // the disk is full, or the state here is newer. Ask for a new one. If the
@@ -255,22 +264,22 @@ void PrimaryBackup::OnInstalled(const SnapshotInstalled& installed,
   }
   // The driver has replaced the engine's contents and emptied the log.
   RecoveredLog empty;
-  empty.base = installed.at;
+  empty.base = installed.position;
   log_.Reset(empty);
-  durable_ = installed.at.index;
-  applied_ = installed.at.index;
-  applied_term_ = installed.at.term;
-  safe_ = installed.at.index;
+  durable_index_ = installed.position.index;
+  applied_index_ = installed.position.index;
+  applied_term_ = installed.position.term;
+  safe_index_ = installed.position.index;
   log_stall_beats_ = 0;
   apply_stall_beats_ = 0;
   // The snapshot agrees with the primary's log only if the epoch has not
   // changed.
   const bool current = install_epoch_ == view_.epoch;
-  matched_ = current ? installed.at.index : LogIndex{0};
-  primary_safe_ = std::max(primary_safe_, safe_);
+  match_index_ = current ? installed.position.index : LogIndex{0};
+  primary_safe_index_ = std::max(primary_safe_index_, safe_index_);
   wants_snapshot_ = false;
   if (leads() || view_.primary == kNoNode || !current) return;
-  Send(view_.primary, {epoch(), SnapshotAck{installed.at, 0, true}},
+  Send(view_.primary, {epoch(), SnapshotAck{installed.position, 0, true}},
        MetaPromise(), ready);
 }
 

@@ -28,7 +28,7 @@ void PrimaryBackup::SubmitBoundedRead(Ticket ticket, wire::ReadLevel level,
   // reads may reuse the response to an earlier question.
   const bool fresh = level.kind == wire::ReadLevelKind::kBounded &&
                      fresh_at_ >= 0 && !wants_snapshot_ &&
-                     now_.monotonic - fresh_at_ <= level.bound;
+                     now_.monotonic - fresh_at_ <= level.max_staleness;
   if (fresh) {
     WR_MARK(kPrimaryBackupBoundedRead);
     ready.reads.push_back({ticket, fresh_index_, level, false});
@@ -56,8 +56,8 @@ PrimaryBackup::ReadIndexWait& PrimaryBackup::RequestReadIndex(NodeId node,
     Send(node, {epoch(), ReadIndexRequest{read_index_id_}}, MetaPromise(),
          ready);
     if (read_index_waits_.size() == 1) {
-      Arm(kReadIndex, kReadIndexTimeoutHeartbeats * model_options_.heartbeat,
-          ready);
+      ArmTimer(kReadIndex,
+               kReadIndexTimeoutHeartbeats * model_options_.heartbeat, ready);
     }
   }
   return read_index_waits_.back();
@@ -72,8 +72,8 @@ void PrimaryBackup::OnReadIndexRequest(NodeId from, const ReadIndexRequest& ask,
     return;
   }
   reads_.push_back(
-      {Ticket{0}, index, round_ + 1, now_.monotonic, from, ask.id});
-  if (ConfirmedRound() >= round_) StartRound(ready);
+      {Ticket{0}, index, read_round_ + 1, now_.monotonic, from, ask.id});
+  if (ConfirmedReadRound() >= read_round_) StartReadRound(ready);
 }
 
 void PrimaryBackup::SendReadIndex(NodeId to, std::uint64_t id, LogIndex index,
@@ -88,17 +88,17 @@ void PrimaryBackup::OnReadIndexReply(const ReadIndexReply& response,
     wait.responded = true;
     wait.index = response.index;
   }
-  ReleaseBoundedReads(ready);
-  if (chained() && may_lack_acked_) AdvanceBackup(ready);
+  ServeBoundedReads(ready);
+  if (chained() && may_lack_acked_) AdvanceBackupCommit(ready);
 }
 
-void PrimaryBackup::ReleaseBoundedReads(Ready& ready) {
+void PrimaryBackup::ServeBoundedReads(Ready& ready) {
   // The log that this backup has executed may differ from the primary's. So
   // reads wait until the logs are known to agree up to the answered index
-  // (`matched_`).
+  // (`match_index_`).
   if (wants_snapshot_) return;
   for (auto it = read_index_waits_.begin(); it != read_index_waits_.end();) {
-    if (!it->responded || it->index > matched_) {
+    if (!it->responded || it->index > match_index_) {
       ++it;
       continue;
     }
@@ -124,7 +124,7 @@ void PrimaryBackup::OnReadIndexTimer(Ready& ready) {
   }
   if (read_index_waits_.empty()) return;
   const Nanos waited = now_.monotonic - read_index_waits_.front().asked_at;
-  Arm(kReadIndex, patience - waited, ready);
+  ArmTimer(kReadIndex, patience - waited, ready);
 }
 
 }  // namespace wringer::replication::primary_backup

@@ -39,25 +39,25 @@ NodeId PrimaryBackup::ChainTail() const {
 }
 
 void PrimaryBackup::ForwardOrAck(LogPosition end, Ready& ready) {
-  WR_CHECK(relayed_ != nullptr && chained());
-  const Relay& relay = *relayed_;
+  WR_CHECK(current_relay_ != nullptr && chained());
+  const Relay& relay = *current_relay_;
   Promise promise{.log = end, .meta = meta_version_, .merge = {}};
   std::vector<NodeId> holders = relay.holders;
   holders.push_back(options_.self);
-  if (!relay.rest.empty()) {
+  if (!relay.next_hops.empty()) {
     if (WR_MUTANT(kPbChainPassesUnsynced)) promise.log = {};
     Relay next{relay.origin,
-               {relay.rest.begin() + 1, relay.rest.end()},
-               relay.append,
+               {relay.next_hops.begin() + 1, relay.next_hops.end()},
+               relay.encoded_append,
                std::move(holders),
-               relay.needed};
-    Send(relay.rest.front(), {epoch(), std::move(next)}, promise, ready);
+               relay.required_holders};
+    Send(relay.next_hops.front(), {epoch(), std::move(next)}, promise, ready);
     return;
   }
-  if (holders.size() == relay.needed) {
+  if (holders.size() == relay.required_holders) {
     // The entries are committed. Execute them once they are durable here too.
-    primary_safe_ = std::max(primary_safe_, end.index);
-    AdvanceBackup(ready);
+    primary_safe_index_ = std::max(primary_safe_index_, end.index);
+    AdvanceBackupCommit(ready);
   }
   Send(relay.origin, {epoch(), ChainAck{end.index, std::move(holders)}},
        promise, ready);
@@ -75,7 +75,7 @@ void PrimaryBackup::OnChainAck(const ChainAck& ack, Ready& ready) {
     if (!progress.snapshotting) progress.OnAccepted(ack.upto, ack.upto);
   }
   AdvanceSafeIndex(ready);
-  ShipAll(ready);
+  BroadcastAppend(ready);
 }
 
 // A replica does not forward entries that it rejects, and heartbeats would
@@ -86,7 +86,7 @@ void PrimaryBackup::RepairChainAfter(NodeId rejecting, Ready& ready) {
     const bool waits = progress.next > progress.match.next();
     if (node <= rejecting || !InChain(node, progress) || !waits) continue;
     progress.ProbeAfter(progress.match);
-    Ship(node, progress, /*probe=*/true, ready);
+    ReplicateTo(node, progress, /*probe=*/true, ready);
   }
 }
 
@@ -99,15 +99,18 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     Reply& reply = ready.replies.emplace_back();
     reply.ticket = ticket;
     reply.reply.outcome = wire::Outcome::kNotLeader;
-    reply.reply.hint = end;
+    reply.reply.leader_hint = end;
     // The client may have come here because the last replica is dead. A read
-    // round finds that out, even if there are no writes (MaybeShrinkForReads).
+    // round finds that out, even if there are no writes
+    // (MaybeShrinkInSyncForReads).
     const bool due = now_.monotonic - round_began_ >= model_options_.heartbeat;
-    if (leads() && due && ConfirmedRound() >= round_) StartRound(ready);
+    if (leads() && due && ConfirmedReadRound() >= read_round_)
+      StartReadRound(ready);
     return;
   }
   if (leads()) {  // the primary is the whole chain
-    ready.reads.push_back({ticket, std::max(safe_, epoch_start_), level, true});
+    ready.reads.push_back(
+        {ticket, std::max(safe_index_, epoch_start_index_), level, true});
     return;
   }
   if (may_lack_acked_ ||
@@ -116,9 +119,9 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
     return;
   }
   const bool confirm = !WR_MUTANT(kPbChainReadsWithoutLease);
-  if (!IsDirty(submit.request.command) || WR_MUTANT(kPbCraqServesDirty)) {
+  if (!IsReadDirty(submit.request.command) || WR_MUTANT(kPbCraqServesDirty)) {
     WR_MARK(kPrimaryBackupChainRead);
-    ready.reads.push_back({ticket, safe_, level, confirm});
+    ready.reads.push_back({ticket, safe_index_, level, confirm});
     return;
   }
   if (options_.self == end) {
@@ -133,7 +136,7 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
 // for an index. The commit index in the primary's messages may be too low: the
 // last backup commits entries, and serves reads of them, before the primary
 // knows. The primary's response (MaxCommitted) includes these entries.
-void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
+void PrimaryBackup::MaybeClearMayLackAcked(bool caught_up, Ready& ready) {
   WR_CHECK(!leads());
   if (fresh_at_ >= 0) {
     may_lack_acked_ = MaxAcknowledged() < fresh_index_;
@@ -145,20 +148,21 @@ void PrimaryBackup::CompareAfterRestart(bool caught_up, Ready& ready) {
 LogIndex PrimaryBackup::MaxAcknowledged() const {
   // The backups may hold entries that this primary has not synced yet.
   const bool all = leads() || model_options_.acked_by == AckedBy::kRemoteWrite;
-  return all ? log_.last().index : durable_;
+  return all ? log_.last().index : durable_index_;
 }
 
-bool PrimaryBackup::IsDirty(const wire::Command& command) const {
+bool PrimaryBackup::IsReadDirty(const wire::Command& command) const {
   // With more uncommitted entries than this, treat the key as dirty: a message
   // is cheaper than checking them all.
   constexpr std::uint64_t kMax = 256;
   const LogIndex most = MaxAcknowledged();
-  if (most <= safe_) return false;
+  if (most <= safe_index_) return false;
   const bool one_key = command.kind == wire::OpKind::kGet;
-  if (!one_key || most - safe_ > kMax || !log_.Cached(safe_.next())) {
+  if (!one_key || most - safe_index_ > kMax ||
+      !log_.IsCachedFrom(safe_index_.next())) {
     return true;
   }
-  for (LogIndex i = safe_.next(); i <= most; i = i.next()) {
+  for (LogIndex i = safe_index_.next(); i <= most; i = i.next()) {
     const LogEntry& entry = log_.At(i);
     wire::CommandView change;
     if (entry.kind != EntryKind::kCommand) continue;
@@ -179,8 +183,8 @@ void PrimaryBackup::OnChainReadIndexReply(const ChainReadIndexReply& response,
     wait.responded = true;
     wait.index = response.index;
   }
-  primary_safe_ = std::max(primary_safe_, response.committed);
-  AdvanceBackup(ready);
+  primary_safe_index_ = std::max(primary_safe_index_, response.committed);
+  AdvanceBackupCommit(ready);
 }
 
 }  // namespace wringer::replication::primary_backup

@@ -17,8 +17,8 @@ static_assert(
 
 void EncodeHead(const Append& m, Writer& w) {
   EncodePosition(m.prev, w);
-  w.Id(m.safe);
-  w.Varint(m.round);
+  w.Id(m.safe_index);
+  w.Varint(m.read_round);
 }
 
 struct Encoder {
@@ -32,25 +32,25 @@ struct Encoder {
     w.Id(m.written);
     w.Id(m.durable);
     w.Id(m.applied);
-    w.Varint(m.round);
+    w.Varint(m.read_round);
   }
   void operator()(const Reject& m) const {
-    w.Id(m.rejected);
+    w.Id(m.rejected_index);
     EncodePosition(m.hint, w);
-    w.Bool(m.at_base);
+    w.Bool(m.hint_is_log_base);
     w.Bool(m.needs_snapshot);
     w.Bool(m.lost_data);
   }
   void operator()(const StaleEpoch&) const {}
   void operator()(const SnapshotChunk& m) const {
-    EncodePosition(m.at, w);
+    EncodePosition(m.position, w);
     w.Varint(m.offset);
     w.Bool(m.last);
     w.Bool(m.diverged);
     w.Bytes(m.bytes);
   }
   void operator()(const SnapshotAck& m) const {
-    EncodePosition(m.at, w);
+    EncodePosition(m.position, w);
     w.Varint(m.next_offset);
     w.Bool(m.installed);
   }
@@ -61,10 +61,10 @@ struct Encoder {
   }
   void operator()(const Relay& m) const {
     w.Id(m.origin);
-    EncodeNodes(m.rest, w);
-    w.Bytes(m.append);
+    EncodeNodes(m.next_hops, w);
+    w.Bytes(m.encoded_append);
     EncodeNodes(m.holders, w);
-    w.Varint(m.needed);
+    w.Varint(m.required_holders);
   }
   void operator()(const ChainAck& m) const {
     w.Id(m.upto);
@@ -82,56 +82,56 @@ struct Decoder {
 
   void operator()(Append& m) const {
     m.prev = DecodePosition(r);
-    m.safe = r.As<LogIndex>();
-    m.round = r.Varint();
+    m.safe_index = r.ReadId<LogIndex>();
+    m.read_round = r.Varint();
     m.entries = DecodeEntries(r, m.prev);
   }
   void operator()(Ack& m) const {
-    m.written = r.As<LogIndex>();
-    m.durable = r.As<LogIndex>();
-    m.applied = r.As<LogIndex>();
-    m.round = r.Varint();
+    m.written = r.ReadId<LogIndex>();
+    m.durable = r.ReadId<LogIndex>();
+    m.applied = r.ReadId<LogIndex>();
+    m.read_round = r.Varint();
   }
   void operator()(Reject& m) const {
-    m.rejected = r.As<LogIndex>();
+    m.rejected_index = r.ReadId<LogIndex>();
     m.hint = DecodePosition(r);
-    m.at_base = r.Bool();
+    m.hint_is_log_base = r.Bool();
     m.needs_snapshot = r.Bool();
     m.lost_data = r.Bool();
   }
   void operator()(StaleEpoch&) const {}
   void operator()(SnapshotChunk& m) const {
-    m.at = DecodePosition(r);
+    m.position = DecodePosition(r);
     m.offset = r.Varint();
     m.last = r.Bool();
     m.diverged = r.Bool();
     m.bytes = r.String();
   }
   void operator()(SnapshotAck& m) const {
-    m.at = DecodePosition(r);
+    m.position = DecodePosition(r);
     m.next_offset = r.Varint();
     m.installed = r.Bool();
   }
   void operator()(ReadIndexRequest& m) const { m.id = r.Varint(); }
   void operator()(ReadIndexReply& m) const {
     m.id = r.Varint();
-    m.index = r.As<LogIndex>();
+    m.index = r.ReadId<LogIndex>();
   }
   void operator()(Relay& m) const {
-    m.origin = r.As<NodeId>();
-    m.rest = DecodeNodes(r);
-    m.append = r.String();
+    m.origin = r.ReadId<NodeId>();
+    m.next_hops = DecodeNodes(r);
+    m.encoded_append = r.String();
     m.holders = DecodeNodes(r);
-    m.needed = r.Varint();
+    m.required_holders = r.Varint();
   }
   void operator()(ChainAck& m) const {
-    m.upto = r.As<LogIndex>();
+    m.upto = r.ReadId<LogIndex>();
     m.holders = DecodeNodes(r);
   }
   void operator()(ChainReadIndexReply& m) const {
     m.id = r.Varint();
-    m.index = r.As<LogIndex>();
-    m.committed = r.As<LogIndex>();
+    m.index = r.ReadId<LogIndex>();
+    m.committed = r.ReadId<LogIndex>();
   }
 };
 
@@ -155,7 +155,7 @@ void EncodeAppend(Term epoch, const Append& head, const LogView& log,
 
 absl::Status Decode(Slice bytes, Message* message) {
   Reader r(bytes);
-  message->epoch = r.As<Term>();
+  message->epoch = r.ReadId<Term>();
   if (!EmplaceByIndex(r.U8() - 1u, &message->body)) r.Fail();
   if (r.ok()) std::visit(Decoder{r}, message->body);
   return r.Finish("primary-backup message");

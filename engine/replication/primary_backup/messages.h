@@ -18,9 +18,9 @@ namespace wringer::replication::primary_backup {
 // Primary to backup: carries log entries. Also serves as the heartbeat, and as
 // the request of a read round, which confirms that the sender is still primary.
 struct Append {
-  LogPosition prev;         // the entry before the first of `entries`
-  LogIndex safe;            // entries up to here may be executed
-  std::uint64_t round = 0;  // the newest read round; 0: none
+  LogPosition prev;              // the entry before the first of `entries`
+  LogIndex safe_index;           // entries up to here may be executed
+  std::uint64_t read_round = 0;  // the newest read round; 0: none
   std::vector<LogEntry> entries;
 };
 
@@ -30,17 +30,17 @@ struct Ack {
   LogIndex written;  // a promise: survives a crash of the process
   LogIndex durable;  // a promise: sent only after it is durable
   LogIndex applied;
-  std::uint64_t round = 0;  // copied from the Append
+  std::uint64_t read_round = 0;  // copied from the Append
 };
 
 // Backup to primary: the backup's log lacks `Append.prev`, or the backup needs
 // a snapshot.
 struct Reject {
-  LogIndex rejected;  // Append.prev.index
-  LogPosition hint;   // the logs may agree up to here
+  LogIndex rejected_index;  // Append.prev.index
+  LogPosition hint;         // the logs may agree up to here
   // The hint is the base of the backup's log (the position before its first
   // entry). If the logs do not agree there, the backup needs a snapshot.
-  bool at_base = false;
+  bool hint_is_log_base = false;
   // The backup has executed entries that the primary's log does not contain, or
   // it has refused the last snapshot.
   bool needs_snapshot = false;
@@ -53,7 +53,7 @@ struct Reject {
 struct StaleEpoch {};
 
 struct SnapshotChunk {
-  LogPosition at;
+  LogPosition position;
   std::uint64_t offset = 0;
   bool last = false;
   // The sender's log does not contain the base of the receiver's log, so the
@@ -62,7 +62,7 @@ struct SnapshotChunk {
   std::string bytes;
 };
 struct SnapshotAck {
-  LogPosition at;
+  LogPosition position;
   std::uint64_t next_offset = 0;
   bool installed = false;
 };
@@ -81,16 +81,16 @@ struct ReadIndexReply {
 
 // An Append that the receiver handles and then forwards to further backups.
 struct Relay {
-  NodeId origin;             // the primary
-  std::vector<NodeId> rest;  // the next receivers, in order
-  std::string append;        // an encoded Append
+  NodeId origin;                  // the primary
+  std::vector<NodeId> next_hops;  // the next receivers, in order
+  std::string encoded_append;     // an encoded Append
   // Chain replication: the backups before the receiver, which hold the entries
   // durably.
   std::vector<NodeId> holders{};
   // The entries are committed when this many backups hold them. 0: only the
   // primary may commit them, for example because some backup in sync is not in
   // this chain.
-  std::uint64_t needed = 0;
+  std::uint64_t required_holders = 0;
 };
 
 // Chain replication: the last backup acknowledges entries up to `upto` for all

@@ -21,8 +21,8 @@ using wire::WriteLevelKind;
 namespace {
 
 constexpr std::size_t kMaxBatchEntries = 1024;
-// Shipping::missed_heartbeats counts no further.
-constexpr Nanos kMaxSilentBeats = 64;
+// FollowerProgress::missed_heartbeats counts no further.
+constexpr Nanos kMaxMissedHeartbeats = 64;
 
 }  // namespace
 
@@ -47,9 +47,9 @@ void PrimaryBackup::OnSubmit(const Submit& submit, Ready& ready) {
   AppendEntry(EntryKind::kCommand, submit.payload, ready);
   writes_.push_back({submit.ticket, log_.last(), asked, now_.monotonic});
   if (writes_.size() == 1 && model_options_.degrade != DegradeRule::kBlock) {
-    Arm(kDegrade, model_options_.degrade_after, ready);
+    ArmTimer(kDegrade, model_options_.degrade_after, ready);
   }
-  ShipAll(ready);
+  BroadcastAppend(ready);
 }
 
 // Only an in-sync backup can become primary. So while they all answer, an
@@ -62,7 +62,7 @@ bool PrimaryBackup::MayHaveBeenReplaced() const {
   }
   // The latest heartbeat may have been sent just now.
   const Nanos beats = std::clamp<Nanos>(
-      model_options_.lease / model_options_.heartbeat, 2, kMaxSilentBeats);
+      model_options_.lease / model_options_.heartbeat, 2, kMaxMissedHeartbeats);
   return absl::c_any_of(progress_, [&](const auto& one) {
     return InSync(one.first) && one.second.missed_heartbeats >= beats;
   });
@@ -75,22 +75,24 @@ void PrimaryBackup::AppendEntry(EntryKind kind, SharedBytes payload,
   log_.Append(std::move(entry));
 }
 
-void PrimaryBackup::ShipAll(Ready& ready) {
+void PrimaryBackup::BroadcastAppend(Ready& ready) {
   for (auto& [node, progress] : progress_) {
-    Ship(node, progress, /*probe=*/false, ready);
+    ReplicateTo(node, progress, /*probe=*/false, ready);
   }
 }
 
-void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
-                         Ready& ready) {
+void PrimaryBackup::ReplicateTo(NodeId to, Progress& progress, bool probe,
+                                Ready& ready) {
   const bool has_all = progress.next > log_.last().index;
   if (progress.snapshotting && probe &&
-      (progress.paused || model_options_.failover == FailoverRule::kUnfenced ||
-       (InSync(to) && progress.round < round_))) {
+      (progress.snapshot_paused ||
+       model_options_.failover == FailoverRule::kUnfenced ||
+       (InSync(to) && progress.acked_read_round < read_round_))) {
     // Send a heartbeat: a paused snapshot and a read round wait for the
     // response, and one part may take so long that an unfenced backup promotes
     // itself.
-    Send(to, {epoch(), Append{{}, safe_, round_, {}}}, MetaPromise(), ready);
+    Send(to, {epoch(), Append{{}, safe_index_, read_round_, {}}}, MetaPromise(),
+         ready);
   }
   if (progress.snapshotting || (has_all && !probe)) return;
   if (progress.next <= log_.base().index) {
@@ -110,29 +112,30 @@ void PrimaryBackup::Ship(NodeId to, Progress& progress, bool probe,
   // heartbeat would arrive before them, so it must not refer to them.
   const bool waits = heads_chain && chained();
   if (waits && probe) SendEntries(to, progress.match, progress.match, ready);
-  progress.Ship(to, log_, limits, probe && !waits, ready, [&](LogIndex upto) {
-    const LogIndex before = progress.next.prev();
-    if (heads_chain && upto > before) {
-      SendDownChain(to, before, upto, ready);
-    } else {
-      SendEntries(to, before, upto, ready);
-    }
-  });
+  progress.SendWithinWindow(to, log_, limits, probe && !waits, ready,
+                            [&](LogIndex upto) {
+                              const LogIndex before = progress.next.prev();
+                              if (heads_chain && upto > before) {
+                                SendDownChain(to, before, upto, ready);
+                              } else {
+                                SendEntries(to, before, upto, ready);
+                              }
+                            });
 }
 
 void PrimaryBackup::SendEntries(NodeId to, LogIndex before, LogIndex upto,
                                 Ready& ready) {
-  std::string* const body =
-      broadcast_.Open(to, {before, upto, safe_, round_}, MetaPromise(), ready);
+  std::string* const body = broadcast_.AddOrJoinMessage(
+      to, {before, upto, safe_index_, read_round_}, MetaPromise(), ready);
   if (body == nullptr) return;
   Append head;
   head.prev = {log_.TermAt(before), before};
-  head.safe = safe_;
-  head.round = round_;
+  head.safe_index = safe_index_;
+  head.read_round = read_round_;
   EncodeAppend(epoch(), head, log_, upto, body);
 }
 
-void PrimaryBackup::OnFetched(const Fetched& fetched, Ready& ready) {
+void PrimaryBackup::OnFetched(const EntriesFetched& fetched, Ready& ready) {
   const auto it = progress_.find(fetched.peer);
   if (!leads() || it == progress_.end()) return;
   Progress& progress = it->second;
@@ -140,10 +143,11 @@ void PrimaryBackup::OnFetched(const Fetched& fetched, Ready& ready) {
   if (!progress.OnFetched(log_, entries)) return;
   const LogIndex before = progress.next.prev();
   Message message{
-      epoch(), Append{{log_.TermAt(before), before}, safe_, round_, entries}};
+      epoch(),
+      Append{{log_.TermAt(before), before}, safe_index_, read_round_, entries}};
   progress.RecordSent(entries.back().index);
   Send(fetched.peer, message, MetaPromise(), ready);
-  Ship(fetched.peer, progress, /*probe=*/false, ready);
+  ReplicateTo(fetched.peer, progress, /*probe=*/false, ready);
 }
 
 // Only with kUnfenced do backups act on the silence of the primary. The
@@ -162,7 +166,7 @@ std::optional<replication::Send> PrimaryBackup::UrgentHeartbeat(
   }
   replication::Send send{
       .to = to, .body = {}, .promise = MetaPromise(), .urgent = true};
-  Encode({epoch(), Append{prev, safe_, round_, {}}}, &send.body);
+  Encode({epoch(), Append{prev, safe_index_, read_round_, {}}}, &send.body);
   return send;
 }
 
@@ -171,7 +175,7 @@ void PrimaryBackup::OnHeartbeat(Ready& ready) {
     progress.relayed = model_options_.ship != ShipTopology::kStar;
     progress.OnHeartbeat(node, log_.last().index, model_options_.max_batch,
                          ready);
-    Ship(node, progress, /*probe=*/true, ready);
+    ReplicateTo(node, progress, /*probe=*/true, ready);
   }
   for (; ShouldAbandonOldest(reads_, now_.monotonic); reads_.pop_front()) {
     if (reads_.front().ticket == Ticket{0}) continue;
@@ -180,7 +184,7 @@ void PrimaryBackup::OnHeartbeat(Ready& ready) {
   if (!proposed_in_sync_.empty()) ProposeInSync(proposed_in_sync_, ready);
   MaybeAddToInSync(ready);
   MaybePauseForJoin(ready);
-  Arm(kHeartbeat, model_options_.heartbeat, ready);
+  ArmTimer(kHeartbeat, model_options_.heartbeat, ready);
 }
 
 void PrimaryBackup::OnAck(NodeId from, const Ack& ack, Ready& ready) {
@@ -193,11 +197,12 @@ void PrimaryBackup::OnAck(NodeId from, const Ack& ack, Ready& ready) {
   Progress& progress = it->second;
   progress.written = std::max(progress.written, ack.written);
   progress.applied = std::max(progress.applied, ack.applied);
-  progress.round = std::max(progress.round, ack.round);
+  progress.acked_read_round =
+      std::max(progress.acked_read_round, ack.read_round);
   progress.OnAccepted(ack.written, ack.durable);
   if (join_pause_ && !InSync(from)) MaybeAddToInSync(ready);
   AdvanceSafeIndex(ready);
-  Ship(from, progress, /*probe=*/false, ready);
+  ReplicateTo(from, progress, /*probe=*/false, ready);
 }
 
 void PrimaryBackup::OnReject(NodeId from, const Reject& reject, Ready& ready) {
@@ -207,25 +212,26 @@ void PrimaryBackup::OnReject(NodeId from, const Reject& reject, Ready& ready) {
   progress.missed_heartbeats = 0;
   if (reject.lost_data) ResetAcks(progress);
   // The response to a heartbeat during a snapshot says nothing about the logs.
-  const bool heartbeat = reject.at_base && reject.rejected == LogIndex{0};
+  const bool heartbeat =
+      reject.hint_is_log_base && reject.rejected_index == LogIndex{0};
   if (heartbeat && progress.snapshotting) return;
-  const bool diverged = reject.at_base && !log_.Holds(reject.hint);
+  const bool diverged = reject.hint_is_log_base && !log_.Contains(reject.hint);
   if (reject.needs_snapshot || diverged) {
     progress.diverged |= diverged;
     ResetAcks(progress);
     // If the backup refused the snapshot, the next heartbeat starts a new one.
-    if (reject.rejected == LogIndex{0}) {
-      progress.snapshot_at = {};
+    if (reject.rejected_index == LogIndex{0}) {
+      progress.snapshot_position = {};
       progress.snapshot_offset = 0;
     }
     StartSnapshot(from, ready);
     return;
   }
-  const bool lost = reject.rejected <= progress.match;
+  const bool lost = reject.rejected_index <= progress.match;
   const bool breaks_chain = chained() && InChain(from, progress);
-  if (!progress.OnRejected(reject.rejected, reject.hint, log_)) return;
+  if (!progress.OnRejected(reject.rejected_index, reject.hint, log_)) return;
   if (lost) ResetAcks(progress);
-  Ship(from, progress, /*probe=*/true, ready);
+  ReplicateTo(from, progress, /*probe=*/true, ready);
   if (breaks_chain) RepairChainAfter(from, ready);
 }
 
@@ -241,7 +247,7 @@ bool PrimaryBackup::AckRuleIsOff() const {
 }
 
 LogIndex PrimaryBackup::AckedIndex(LogIndex Progress::* position) const {
-  if (AckRuleIsOff()) return durable_;
+  if (AckRuleIsOff()) return durable_index_;
   const LogIndex acked = AckedIndexAmong(view_.in_sync, position);
   if (proposed_in_sync_.empty()) return acked;
   const bool grows = proposed_in_sync_.size() > view_.in_sync.size();
@@ -272,14 +278,14 @@ LogIndex PrimaryBackup::AckedIndexAmong(const std::vector<NodeId>& in_sync,
   }
   const std::size_t needed = RequiredAcks(acked.size());
   if (needed > acked.size()) {
-    // Too few backups are in sync. With kBeforeAck, `safe_` does not show what
-    // the backups have acknowledged, so return 0.
+    // Too few backups are in sync. With kBeforeAck, `safe_index_` does not show
+    // what the backups have acknowledged, so return 0.
     return model_options_.visible == Visibility::kBeforeAck ? LogIndex{0}
-                                                            : safe_;
+                                                            : safe_index_;
   }
-  if (needed == 0) return durable_;
+  if (needed == 0) return durable_index_;
   std::sort(acked.begin(), acked.end(), std::greater<>());
-  return std::min(durable_, acked[needed - 1]);
+  return std::min(durable_index_, acked[needed - 1]);
 }
 
 // An asynchronous primary waits for no backup, in sync or not.
@@ -296,24 +302,25 @@ void PrimaryBackup::AdvanceSafeIndex(Ready& ready) {
   // at the same (epoch, index). See rule 2 in primary_backup.h.
   const bool kept = options_.durable_level == WriteLevelKind::kLocal ||
                     status_.stored_epoch == view_.epoch;
-  if (safe_ < durable_ && kept) RaiseSafe(ready);
-  ReleaseWrites(ready);
-  ReleaseReads(ready);
+  if (safe_index_ < durable_index_ && kept) RecomputeSafeIndex(ready);
+  ReplyToAckedWrites(ready);
+  ServeConfirmedReads(ready);
 }
 
-void PrimaryBackup::RaiseSafe(Ready& ready) {
+void PrimaryBackup::RecomputeSafeIndex(Ready& ready) {
   const LogIndex acked =
-      LimitByJoinPause(AckedIndex(RequiredAckField(safe_.next())));
+      LimitByJoinPause(AckedIndex(RequiredAckField(safe_index_.next())));
   const bool early = model_options_.visible == Visibility::kBeforeAck ||
                      WR_MUTANT(kPbVisibleBeforeAck);
-  const LogIndex target = early ? std::max(acked, durable_) : acked;
-  const LogIndex before = safe_;
+  const LogIndex target = early ? std::max(acked, durable_index_) : acked;
+  const LogIndex before = safe_index_;
   // As in Raft (section 5.4.2), entries of earlier epochs become safe only
   // together with the first entry of this epoch, never just by counting copies.
-  if (target >= epoch_start_) SetSafe(target, ready);
-  if (safe_ > before && model_options_.acked_by == AckedBy::kRemoteApply) {
+  if (target >= epoch_start_index_) SetSafeIndex(target, ready);
+  if (safe_index_ > before &&
+      model_options_.acked_by == AckedBy::kRemoteApply) {
     for (auto& [node, progress] : progress_) {
-      Ship(node, progress, /*probe=*/true, ready);
+      ReplicateTo(node, progress, /*probe=*/true, ready);
     }
   }
 }
@@ -325,8 +332,8 @@ void PrimaryBackup::MaybeEndDegradedMode() {
   const bool too_few = !AckRuleIsOff() && backups < RequiredAcks(backups);
   // A write may have asked for more copies than the ack rule needs, and timed
   // out. That level (`timed_out_level_`) must be met too.
-  if (too_few || AckedIndex(&Progress::match) < durable_ ||
-      !MeetsWriteLevel(timed_out_level_, durable_)) {
+  if (too_few || AckedIndex(&Progress::match) < durable_index_ ||
+      !MeetsWriteLevel(timed_out_level_, durable_index_)) {
     degraded_ = true;
     return;
   }
@@ -334,7 +341,7 @@ void PrimaryBackup::MaybeEndDegradedMode() {
 }
 
 std::uint32_t PrimaryBackup::SyncedCopies(LogIndex index) const {
-  std::uint32_t copies = durable_ >= index ? 1 : 0;
+  std::uint32_t copies = durable_index_ >= index ? 1 : 0;
   for (const auto& [node, progress] : progress_) {
     if (progress.match >= index) ++copies;
   }
@@ -342,7 +349,7 @@ std::uint32_t PrimaryBackup::SyncedCopies(LogIndex index) const {
 }
 
 bool PrimaryBackup::AllSynced(LogIndex index) const {
-  if (durable_ < index) return false;
+  if (durable_index_ < index) return false;
   return std::all_of(progress_.begin(), progress_.end(), [&](const auto& p) {
     return !InSync(p.first) || p.second.match >= index;
   });
@@ -364,9 +371,9 @@ bool PrimaryBackup::MeetsWriteLevel(const WriteLevel& level,
 
 bool PrimaryBackup::DeliveredLevel(const PendingWrite& write,
                                    WriteLevel* out) const {
-  const LogIndex index = write.at.index;
-  *out = write.asked;
-  if (MeetsWriteLevel(write.asked, index)) return true;
+  const LogIndex index = write.position.index;
+  *out = write.requested_level;
+  if (MeetsWriteLevel(write.requested_level, index)) return true;
   if (degraded_ && WR_MUTANT(kPbClaimsAskedLevel)) return true;
   // While degraded, report the level that was reached, not the one asked for.
   const std::uint32_t copies = SyncedCopies(index);
@@ -377,23 +384,23 @@ bool PrimaryBackup::DeliveredLevel(const PendingWrite& write,
          (model_options_.degrade == DegradeRule::kShrink && AllSynced(index));
 }
 
-void PrimaryBackup::ReleaseWrites(Ready& ready) {
-  if (writes_.empty() || writes_.front().at.index > safe_) return;
-  LogIndex acked = AckedIndex(RequiredAckField(safe_.next()));
+void PrimaryBackup::ReplyToAckedWrites(Ready& ready) {
+  if (writes_.empty() || writes_.front().position.index > safe_index_) return;
+  LogIndex acked = AckedIndex(RequiredAckField(safe_index_.next()));
   if (model_options_.acked_by == AckedBy::kRemoteApply) {
     acked = std::min(acked, AckedIndex(&Progress::applied));
   }
-  acked = LimitByJoinPause(std::min(acked, safe_));
+  acked = LimitByJoinPause(std::min(acked, safe_index_));
   // Writes are usually released in order. But a write that asked for a higher
   // level than the ack rule needs may wait longer than later writes.
   absl::InlinedVector<PendingWrite, 4> waiting;
-  while (!writes_.empty() && writes_.front().at.index <= acked) {
+  while (!writes_.empty() && writes_.front().position.index <= acked) {
     const PendingWrite write = writes_.front();
     writes_.pop_front();
     WriteLevel delivered;
     if (DeliveredLevel(write, &delivered)) {
-      ready.after_apply.push_back(
-          {write.ticket, write.at, delivered, {write.at, {}, {}}});
+      ready.replies_after_apply.push_back(
+          {write.ticket, write.position, delivered, {write.position, {}, {}}});
     } else {
       waiting.push_back(write);
     }
@@ -405,27 +412,28 @@ void PrimaryBackup::OnDegradeTimer(Ready& ready) {
   if (writes_.empty()) return;
   const Nanos waited = now_.monotonic - writes_.front().since;
   if (waited < model_options_.degrade_after) {
-    Arm(kDegrade, model_options_.degrade_after - waited, ready);
+    ArmTimer(kDegrade, model_options_.degrade_after - waited, ready);
     return;
   }
-  HandleLateBackups(writes_.front().at.index, ready);
-  if (!writes_.empty()) Arm(kDegrade, model_options_.degrade_after, ready);
+  HandleLateBackups(writes_.front().position.index, ready);
+  if (!writes_.empty()) ArmTimer(kDegrade, model_options_.degrade_after, ready);
 }
 
 // Applies the degrade rule to the first entry of the epoch, even if no write is
 // waiting, because reads wait until that entry is safe.
 void PrimaryBackup::MaybeStartWithoutBackups(Ready& ready) {
   if (model_options_.degrade == DegradeRule::kBlock || AckRuleIsOff()) return;
-  if (safe_ >= epoch_start_) return;
+  if (safe_index_ >= epoch_start_index_) return;
   if (now_.monotonic - epoch_began_ < model_options_.degrade_after) return;
-  HandleLateBackups(epoch_start_, ready);
+  HandleLateBackups(epoch_start_index_, ready);
 }
 
 // Returns the field of Progress that must reach `index`. Entries are executed
 // only after they are safe, so `applied` matters only for safe entries.
 auto PrimaryBackup::RequiredAckField(LogIndex index) const
     -> LogIndex Progress::* {
-  if (index <= safe_ && model_options_.acked_by == AckedBy::kRemoteApply) {
+  if (index <= safe_index_ &&
+      model_options_.acked_by == AckedBy::kRemoteApply) {
     return &Progress::applied;
   }
   return model_options_.acked_by == AckedBy::kRemoteWrite ? &Progress::written
@@ -436,7 +444,8 @@ void PrimaryBackup::HandleLateBackups(LogIndex index, Ready& ready) {
   if (model_options_.degrade == DegradeRule::kAsync && !degraded_) {
     WR_MARK(kPrimaryBackupDegraded);
     degraded_ = true;
-    timed_out_level_ = writes_.empty() ? WriteLevel{} : writes_.front().asked;
+    timed_out_level_ =
+        writes_.empty() ? WriteLevel{} : writes_.front().requested_level;
     AdvanceSafeIndex(ready);
   }
   if (model_options_.degrade == DegradeRule::kShrink &&
@@ -456,12 +465,13 @@ void PrimaryBackup::MaybeAddToInSync(Ready& ready) {
   if (!UsesConfigService(model_options_) || !proposed_in_sync_.empty()) return;
   // A new primary does not know yet how far the old primary had committed, so
   // any entry from before its epoch may be acknowledged. To join the in-sync
-  // set, a backup must therefore reach both `safe_` and `epoch_start_`, as in
-  // Kafka (Partition.isFollowerInSync: high watermark and epoch start).
-  const LogIndex acked = join_pause_ ? join_pause_->index : safe_;
+  // set, a backup must therefore reach both `safe_index_` and
+  // `epoch_start_index_`, as in Kafka (Partition.isFollowerInSync: high
+  // watermark and epoch start).
+  const LogIndex acked = join_pause_ ? join_pause_->index : safe_index_;
   const LogIndex enough = WR_MUTANT(kPbAdmitsTooEarly)
-                              ? epoch_start_
-                              : std::max(acked, epoch_start_);
+                              ? epoch_start_index_
+                              : std::max(acked, epoch_start_index_);
   std::vector<NodeId> in_sync = view_.in_sync;
   join_pending_ = false;
   for (const auto& [node, progress] : progress_) {
@@ -481,9 +491,9 @@ void PrimaryBackup::MaybeAddToInSync(Ready& ready) {
 }
 
 // Under a steady load, a backup that no write waits for is always a round trip
-// behind `safe_`, and would never be admitted. So once it needs only a short
-// time to reach what was safe, acknowledgements pause until it has arrived.
-// Kafka also holds its high watermark for such replicas
+// behind `safe_index_`, and would never be admitted. So once it needs only a
+// short time to reach what was safe, acknowledgements pause until it has
+// arrived. Kafka also holds its high watermark for such replicas
 // (Partition.maybeIncrementLeaderHW).
 void PrimaryBackup::MaybePauseForJoin(Ready& ready) {
   const Nanos now = now_.monotonic;
@@ -500,12 +510,12 @@ void PrimaryBackup::MaybePauseForJoin(Ready& ready) {
   for (auto& [node, progress] : progress_) {
     if (InSync(node) || progress.match < progress.catch_up_index) continue;
     const bool keeps_up =
-        progress.catch_up_index >= epoch_start_ &&
+        progress.catch_up_index >= epoch_start_index_ &&
         now - progress.catch_up_set_at <= limit + model_options_.heartbeat;
-    if (keeps_up && !progress.snapshotting && progress.match < safe_) {
-      join_pause_ = JoinPause{safe_, now + limit};
+    if (keeps_up && !progress.snapshotting && progress.match < safe_index_) {
+      join_pause_ = JoinPause{safe_index_, now + limit};
     }
-    progress.catch_up_index = safe_;
+    progress.catch_up_index = safe_index_;
     progress.catch_up_set_at = now;
   }
 }

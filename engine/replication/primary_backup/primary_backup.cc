@@ -31,14 +31,14 @@ std::string EncodeMeta(const ClusterView& view, bool lost_data) {
 // The meta cell has a checksum, so invalid bytes here are a bug of this code.
 void DecodeMeta(Slice bytes, ClusterView* view, bool* lost_data) {
   Reader r(bytes);
-  view->epoch = r.As<Epoch>();
-  view->primary = r.As<NodeId>();
+  view->epoch = r.ReadId<Epoch>();
+  view->primary = r.ReadId<NodeId>();
   view->in_sync = DecodeNodes(r);
   *lost_data = r.U8() != 0;
   WR_CHECK(r.done());
 }
 
-WriteLevel DefaultWrite(const ReplicationOptions& options) {
+WriteLevel DefaultWriteLevel(const ReplicationOptions& options) {
   const PrimaryBackupOptions& pb = options.primary_backup;
   const bool synced = pb.acked_by != AckedBy::kRemoteWrite &&
                       options.durable_level == WriteLevelKind::kLocal;
@@ -83,8 +83,8 @@ Capabilities PrimaryBackupCapabilities(const ReplicationOptions& options) {
   }
   c.needs_config_service = UsesConfigService(options.primary_backup);
   c.restores_state = options.members.size() > 1;
-  c.default_write = DefaultWrite(options);
-  c.default_read = {ReadLevelKind::kStrong, 0};
+  c.default_write_level = DefaultWriteLevel(options);
+  c.default_read_level = {ReadLevelKind::kStrong, 0};
   return c;
 }
 
@@ -99,7 +99,7 @@ PrimaryBackup::PrimaryBackup(const ReplicationOptions& options)
 
 void PrimaryBackup::Step(const Input& input, Ready& ready) {
   now_ = input.now;
-  broadcast_.Begin();
+  broadcast_.BeginStep();
   struct Dispatch {
     PrimaryBackup& self;
     Ready& ready;
@@ -108,7 +108,7 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
     void operator()(const Receive& in) const { self.OnReceive(in, ready); }
     void operator()(const Timer& in) const { self.OnTimer(in, ready); }
     void operator()(const Durable& in) const {
-      self.durable_ = in.log.index;
+      self.durable_index_ = in.log.index;
       self.log_stall_beats_ = 0;
       if (in.meta >= self.meta_version_) {
         self.status_.stored_epoch = self.view_.epoch;
@@ -116,31 +116,34 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       if (self.leads()) {
         self.AdvanceSafeIndex(ready);
       } else {
-        self.AdvanceBackup(ready);
+        self.AdvanceBackupCommit(ready);
       }
     }
     void operator()(const LogFailed&) const {
-      self.latched_ = true;
+      self.log_failed_ = true;
       if (self.leads()) self.BecomeBackup(ready);
     }
-    void operator()(const Fetched& in) const { self.OnFetched(in, ready); }
+    void operator()(const EntriesFetched& in) const {
+      self.OnFetched(in, ready);
+    }
     void operator()(const Applied& in) const { self.OnApplied(in.upto, ready); }
     void operator()(const ConfigChanged& in) const { self.OnConfig(in, ready); }
     void operator()(const SnapshotPart& in) const {
       self.OnSnapshotPart(in, ready);
     }
     void operator()(const SnapshotStored& in) const {
-      self.OnStored(in, ready);
+      self.OnSnapshotStored(in, ready);
     }
     void operator()(const SnapshotInstalled& in) const {
-      self.OnInstalled(in, ready);
+      self.OnSnapshotInstalled(in, ready);
     }
     void operator()(const Checkpointed& in) const {
       // Drop no entries while a snapshot is being installed: if this log has
       // diverged, the snapshot may end before this checkpoint.
-      if (self.intake_.installing()) return;
-      const LogIndex index = DropIndex(in, kPrimaryBackupKeptEntries,
-                                       self.log_.last().index, &self.progress_);
+      if (self.snapshot_download_.installing()) return;
+      const LogIndex index =
+          DroppablePrefixEnd(in, kPrimaryBackupKeptEntries,
+                             self.log_.last().index, &self.progress_);
       if (index <= self.log_.base().index) return;
       const LogPosition upto{self.log_.TermAt(index), index};
       self.log_.DropPrefix(upto);
@@ -151,7 +154,7 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
       self.OnPeerChanged(in, ready);
     }
     // Inputs for leaderless models.
-    void operator()(const Merged&) const {}
+    void operator()(const MergeDone&) const {}
     void operator()(const StoreReadDone&) const {}
     void operator()(const StoreScanDone&) const {}
     void operator()(const ChangeMembers& in) const {
@@ -164,12 +167,12 @@ void PrimaryBackup::Step(const Input& input, Ready& ready) {
 }
 
 void PrimaryBackup::OnApplied(LogPosition upto, Ready& ready) {
-  applied_ = upto.index;
+  applied_index_ = upto.index;
   applied_term_ = upto.term;
   apply_stall_beats_ = 0;
   const bool tell = model_options_.acked_by == AckedBy::kRemoteApply;
   if (tell && !leads() && view_.primary != kNoNode) {
-    const LogIndex held = std::min(durable_, matched_);
+    const LogIndex held = std::min(durable_index_, match_index_);
     Acknowledge(view_.primary, held, held, {}, ready);
   }
 }
@@ -194,7 +197,7 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
     ready.truncate_after = log_.last().index;
     SetLostData(true, ready);
   }
-  const bool blank = start.log.blank && !options_.bootstrap;
+  const bool blank = start.log.promises_unknown && !options_.bootstrap;
   if (blank || start.log.end_lost) SetLostData(true, ready);
   const bool acks_unsynced =
       model_options_.acked_by == AckedBy::kRemoteWrite ||
@@ -208,10 +211,10 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
     view_.primary = kNoNode;
     PersistView(ready);
   }
-  durable_ = log_.last().index;
-  applied_ = start.applied.index;
+  durable_index_ = log_.last().index;
+  applied_index_ = start.applied.index;
   applied_term_ = start.applied.term;
-  safe_ = std::max(applied_, log_.base().index);
+  safe_index_ = std::max(applied_index_, log_.base().index);
   status_.stored_epoch = view_.epoch;
 
   status_.role = Role::kFollower;
@@ -234,8 +237,9 @@ void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
       }
       break;
     case FailoverRule::kScripted:
+    // The config service will send a view.
     case FailoverRule::kFenced:
-      break;  // the config service will send a view
+      break;
   }
 }
 
@@ -287,7 +291,8 @@ void PrimaryBackup::OnMessage(NodeId from, const Message& message,
       OnReadIndexRequest(from, *ask, ready);
     } else if (chained() && !may_lack_acked_ && !lost_data_) {
       Send(from,
-           {epoch(), ChainReadIndexReply{ask->id, MaxAcknowledged(), safe_}},
+           {epoch(),
+            ChainReadIndexReply{ask->id, MaxAcknowledged(), safe_index_}},
            MetaPromise(), ready);
     }
   } else if (const auto* fresh = std::get_if<ReadIndexReply>(&message.body)) {
@@ -307,7 +312,7 @@ void PrimaryBackup::OnTimer(const Timer& timer, Ready& ready) {
       if (leads()) {
         OnHeartbeat(ready);
         MaybeStartWithoutBackups(ready);
-        MaybeShrinkForReads(ready);
+        MaybeShrinkInSyncForReads(ready);
       }
       break;
     case kFailover:
@@ -329,9 +334,10 @@ void PrimaryBackup::CheckDisk(Ready& ready) {
   if (!replaced) return;
   // While the view is not durable, the primary may send nothing to the backups.
   const bool writes =
-      durable_ < log_.last().index || status_.stored_epoch != view_.epoch;
+      durable_index_ < log_.last().index || status_.stored_epoch != view_.epoch;
   log_stall_beats_ = writes ? log_stall_beats_ + 1 : 0;
-  apply_stall_beats_ = applied_ < safe_ ? apply_stall_beats_ + 1 : 0;
+  apply_stall_beats_ =
+      applied_index_ < safe_index_ ? apply_stall_beats_ + 1 : 0;
   if (!DiskHangs()) return;
   WR_MARK(kPrimaryBackupDiskHangs);
   BecomeBackup(ready);
@@ -383,12 +389,12 @@ void PrimaryBackup::ArmFailoverTimer(Nanos silence, Ready& ready) const {
   const auto rank =
       std::find(view_.members.begin(), view_.members.end(), options_.self) -
       view_.members.begin();
-  Arm(kFailover, silence + rank * 2 * model_options_.heartbeat, ready);
+  ArmTimer(kFailover, silence + rank * 2 * model_options_.heartbeat, ready);
 }
 
 void PrimaryBackup::OnConfig(const ConfigChanged& change, Ready& ready) {
-  if (change.manual) return OnPromotion(ready);
-  if (!UsesConfigService(model_options_) || latched_) return;
+  if (change.is_manual_promotion) return OnPromotion(ready);
+  if (!UsesConfigService(model_options_) || log_failed_) return;
   got_view_ = true;
   OnView(change.view, ready);
   // A longer lease from an earlier message stays valid.
@@ -401,13 +407,14 @@ void PrimaryBackup::OnConfig(const ConfigChanged& change, Ready& ready) {
 }
 
 void PrimaryBackup::OnPromotion(Ready& ready) {
-  status_.refused = "";
+  status_.refusal_reason = "";
   if (leads()) {
-    status_.refused = "leads already";
+    status_.refusal_reason = "leads already";
   } else if (!MayPromoteItself()) {
-    status_.refused = "has lost data, and must first be brought up to date";
+    status_.refusal_reason =
+        "has lost data, and must first be brought up to date";
   }
-  if (!status_.refused.empty()) return;
+  if (!status_.refusal_reason.empty()) return;
   PromoteItself(ready);
 }
 
@@ -438,10 +445,10 @@ void PrimaryBackup::AdoptView(ClusterView view, Ready& ready) {
   const bool kept_log =
       log_.last() >= view_.primary_log || WR_MUTANT(kPbBlankPrimaryLeads);
   if (WR_MUTANT(kPbTruncateToSafe) && !same_primary &&
-      safe_ < log_.last().index && safe_ >= log_.base().index) {
-    log_.TruncateAfter(safe_);
-    ready.truncate_after = safe_;
-    durable_ = std::min(durable_, safe_);
+      safe_index_ < log_.last().index && safe_index_ >= log_.base().index) {
+    log_.TruncateAfter(safe_index_);
+    ready.truncate_after = safe_index_;
+    durable_index_ = std::min(durable_index_, safe_index_);
   }
   if (view_.primary == options_.self && kept_log && MayPromoteItself()) {
     BecomePrimary(ready);
@@ -457,7 +464,7 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
     FailPending(ready);
     WR_MARK(kPrimaryBackupPromoted);
     primary_since_ = epoch();
-    round_ = 0;
+    read_round_ = 0;
     degraded_ = false;
   }
   std::map<NodeId, Progress> former;
@@ -473,14 +480,14 @@ void PrimaryBackup::BecomePrimary(Ready& ready) {
   // Begin the epoch with an empty entry, as Raft begins a term. Once reads may
   // see this entry (it is "safe"), they may see all earlier ones.
   AppendEntry(EntryKind::kNoop, {}, ready);
-  epoch_start_ = log_.last().index;
+  epoch_start_index_ = log_.last().index;
   epoch_began_ = now_.monotonic;
-  chain_max_index_ = epoch_start_;
+  chain_max_index_ = epoch_start_index_;
   join_pending_ = false;
   join_pause_.reset();
-  Disarm(kFailover, ready);
-  Arm(kHeartbeat, model_options_.heartbeat, ready);
-  ShipAll(ready);
+  DisarmTimer(kFailover, ready);
+  ArmTimer(kHeartbeat, model_options_.heartbeat, ready);
+  BroadcastAppend(ready);
   AdvanceSafeIndex(ready);
 }
 
@@ -488,18 +495,20 @@ void PrimaryBackup::BecomeBackup(Ready& ready) {
   FailPending(ready);
   status_.role = Role::kFollower;
   lease_until_ = 0;
-  matched_ = LogIndex{0};
+  match_index_ = LogIndex{0};
   fresh_at_ = -1;
   postponed_promotions_ = 0;
   progress_.clear();
-  primary_safe_ = safe_;
-  round_seen_ = 0;
+  primary_safe_index_ = safe_index_;
+  last_seen_round_ = 0;
   wants_snapshot_ = false;
   // Keep a partly received snapshot if the primary is the same, because the
   // epoch also changes whenever the in-sync set changes.
-  if (!intake_.installing() && intake_.from() != view_.primary) intake_.Reset();
-  Disarm(kHeartbeat, ready);
-  Disarm(kDegrade, ready);
+  if (!snapshot_download_.installing() &&
+      snapshot_download_.sender() != view_.primary)
+    snapshot_download_.Reset();
+  DisarmTimer(kHeartbeat, ready);
+  DisarmTimer(kDegrade, ready);
   if (model_options_.failover == FailoverRule::kUnfenced) {
     ArmFailoverTimer(model_options_.failover_timeout, ready);
   }
@@ -534,7 +543,8 @@ void PrimaryBackup::SetLostData(bool lost_data, Ready& ready) {
 bool PrimaryBackup::MayPromoteItself() const {
   // A node is appointed because of its log. A snapshot that is being installed
   // replaces that log.
-  if (latched_ || DiskHangs() || intake_.installing()) return false;
+  if (log_failed_ || DiskHangs() || snapshot_download_.installing())
+    return false;
   // A primary that has lost its data would make its backups delete theirs when
   // they copy from it, as the documentation of Redis warns.
   return !lost_data_ || WR_MUTANT(kPbBlankPrimaryLeads);
@@ -555,7 +565,7 @@ void PrimaryBackup::Refuse(Ticket ticket, wire::Outcome outcome,
   Reply& reply = ready.replies.emplace_back();
   reply.ticket = ticket;
   reply.reply.outcome = outcome;
-  if (view_.primary != options_.self) reply.reply.hint = view_.primary;
+  if (view_.primary != options_.self) reply.reply.leader_hint = view_.primary;
 }
 
 void PrimaryBackup::FailPending(Ready& ready) {
@@ -579,9 +589,9 @@ void PrimaryBackup::FailPending(Ready& ready) {
   read_index_waits_.clear();
 }
 
-void PrimaryBackup::SetSafe(LogIndex safe, Ready& ready) {
-  if (safe <= safe_) return;
-  safe_ = safe;
+void PrimaryBackup::SetSafeIndex(LogIndex safe, Ready& ready) {
+  if (safe <= safe_index_) return;
+  safe_index_ = safe;
   ready.commit = safe;
 }
 
@@ -593,8 +603,8 @@ bool PrimaryBackup::InSync(NodeId node) const {
 void PrimaryBackup::UpdateStatus() {
   status_.term = epoch();
   status_.leader = view_.primary;
-  status_.last = log_.last();
-  status_.commit = safe_;
+  status_.last_log = log_.last();
+  status_.commit = safe_index_;
   status_.lease_until = leads() || chained() ? lease_until_ : 0;
   status_.lost_data = lost_data_;
   status_.disk_hangs = DiskHangs();

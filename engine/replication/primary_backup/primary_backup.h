@@ -64,11 +64,11 @@
 namespace wringer::replication::primary_backup {
 
 // The primary's state for one backup.
-struct Progress : Shipping {
+struct Progress : FollowerProgress {
   LogIndex written;  // accepted by the backup in this epoch
   LogIndex applied;
-  std::uint64_t round = 0;  // newest read round acknowledged
-  bool diverged = false;    // the base of its log is not in the primary's log
+  std::uint64_t acked_read_round = 0;  // newest read round acknowledged
+  bool diverged = false;  // the base of its log is not in the primary's log
   // For a backup that is not in sync: the safe index at the time
   // `catch_up_set_at`.
   LogIndex catch_up_index;
@@ -88,13 +88,13 @@ class PrimaryBackup : public Replicator {
 
   // For tests and the promise oracle.
   const ClusterView& view() const { return view_; }
-  LogIndex safe() const { return safe_; }
+  LogIndex safe_index() const { return safe_index_; }
 
  private:
   struct PendingWrite {
     Ticket ticket;
-    LogPosition at;
-    wire::WriteLevel asked;
+    LogPosition position;
+    wire::WriteLevel requested_level;
     Nanos since = 0;  // monotonic time of submission
   };
   // A read that waits for a read round: an exchange with all in-sync backups
@@ -102,11 +102,11 @@ class PrimaryBackup : public Replicator {
   // backup that serves a bounded read.
   struct PendingRead {
     Ticket ticket;  // 0: asked by `backup`
-    LogIndex at_least;
-    std::uint64_t round = 0;  // all in-sync backups must answer this round
-    Nanos since = 0;          // monotonic time of submission
+    LogIndex read_index;
+    std::uint64_t read_round = 0;  // all in-sync backups must answer this round
+    Nanos since = 0;               // monotonic time of submission
     NodeId backup{};
-    std::uint64_t id = 0;  // id of the backup's request
+    std::uint64_t request_id = 0;  // id of the backup's request
   };
   // At a backup: the reads that share one ReadIndexRequest. They wait for the
   // response, and then until the log matches the primary's up to `index`.
@@ -164,21 +164,21 @@ class PrimaryBackup : public Replicator {
   void OnHeartbeat(Ready& ready);
   void OnDegradeTimer(Ready& ready);
   void MaybeStartWithoutBackups(Ready& ready);
-  void MaybeShrinkForReads(Ready& ready);
+  void MaybeShrinkInSyncForReads(Ready& ready);
   // Handles backups that have not acknowledged `index` in time. Depending on
   // DegradeRule, answers without them or asks to remove them from the view.
   void HandleLateBackups(LogIndex index, Ready& ready);
   void AppendEntry(EntryKind kind, SharedBytes payload, Ready& ready);
-  void ShipAll(Ready& ready);
+  void BroadcastAppend(Ready& ready);
   // Sends the entries that `to` lacks, within the limits of flow control. With
   // `probe`, sends an empty Append if there are no entries to send.
-  void Ship(NodeId to, Progress& progress, bool probe, Ready& ready);
+  void ReplicateTo(NodeId to, Progress& progress, bool probe, Ready& ready);
   static void ResetAcks(Progress& progress);
   void SendEntries(NodeId to, LogIndex before, LogIndex upto, Ready& ready);
-  void OnFetched(const Fetched& fetched, Ready& ready);
+  void OnFetched(const EntriesFetched& fetched, Ready& ready);
   // Raises `safe` and answers the writes and reads that were waiting for it.
   void AdvanceSafeIndex(Ready& ready);
-  void RaiseSafe(Ready& ready);
+  void RecomputeSafeIndex(Ready& ready);
   // The field of Progress that must reach `index` before the ack rule counts
   // it.
   LogIndex Progress::* RequiredAckField(LogIndex index) const;
@@ -194,7 +194,7 @@ class PrimaryBackup : public Replicator {
   // The level that the reply to a write may claim; false if the write must
   // still wait for the level it asked for.
   bool DeliveredLevel(const PendingWrite& write, wire::WriteLevel* out) const;
-  void ReleaseWrites(Ready& ready);
+  void ReplyToAckedWrites(Ready& ready);
   bool MayHaveBeenReplaced() const;  // see rule 9
   LogIndex LimitByJoinPause(LogIndex acked) const;
   void MaybeAddToInSync(Ready& ready);
@@ -220,7 +220,8 @@ class PrimaryBackup : public Replicator {
   bool chained() const { return IsChain(model_options_.ship); }
   // The last backup that is in sync; the primary if there is none.
   NodeId ChainTail() const;
-  // Forwards or acknowledges the accepted entries of `relayed_`, up to `end`.
+  // Forwards or acknowledges the accepted entries of `current_relay_`, up to
+  // `end`.
   void ForwardOrAck(LogPosition end, Ready& ready);
   void OnChainAck(const ChainAck& ack, Ready& ready);
   // Sends the unacknowledged entries directly to the successors of `rejecting`.
@@ -230,18 +231,18 @@ class PrimaryBackup : public Replicator {
   LogIndex MaxAcknowledged() const;
   // True if an entry that may be acknowledged, but is not known to be
   // committed, changes the data that `command` reads.
-  bool IsDirty(const wire::Command& command) const;
+  bool IsReadDirty(const wire::Command& command) const;
   // Clears `may_lack_acked_` once this log has all entries that the primary had
   // at some time after this node's restart.
-  void CompareAfterRestart(bool caught_up, Ready& ready);
+  void MaybeClearMayLackAcked(bool caught_up, Ready& ready);
   void OnChainReadIndexReply(const ChainReadIndexReply& response, Ready& ready);
 
   // reads.cc.
   void SubmitRead(const Submit& submit, Ready& ready);
-  void StartRound(Ready& ready);
+  void StartReadRound(Ready& ready);
   // The newest round that every in-sync backup has answered.
-  std::uint64_t ConfirmedRound() const;
-  void ReleaseReads(Ready& ready);
+  std::uint64_t ConfirmedReadRound() const;
+  void ServeConfirmedReads(Ready& ready);
   // The newest entry that may be committed. If `command` is given, only entries
   // that change the data it reads count. REQUIRES: leads().
   LogIndex MaxCommitted(const wire::Command* command) const;
@@ -257,7 +258,7 @@ class PrimaryBackup : public Replicator {
                           Ready& ready);
   void SendReadIndex(NodeId to, std::uint64_t id, LogIndex index, Ready& ready);
   void OnReadIndexReply(const ReadIndexReply& response, Ready& ready);
-  void ReleaseBoundedReads(Ready& ready);
+  void ServeBoundedReads(Ready& ready);
   // Refuses the reads whose ReadIndexRequest has timed out.
   void OnReadIndexTimer(Ready& ready);
 
@@ -268,18 +269,18 @@ class PrimaryBackup : public Replicator {
   bool AcceptEntries(NodeId from, const Append& append, Ready& ready);
   // Commits the entries that are safe, durable and agree with the primary's
   // log.
-  void AdvanceBackup(Ready& ready);
+  void AdvanceBackupCommit(Ready& ready);
   void Acknowledge(NodeId to, LogIndex written, LogIndex durable,
                    Promise promise, Ready& ready);
   bool MatchesAtBase(const Append& append) const;
   Reject AskForSnapshot(LogIndex rejected) const;
   void SendReject(NodeId to, Reject reject, Ready& ready);
-  bool AlreadyHolds(LogPosition at);
+  bool SkipSnapshotIfHeld(LogPosition at);
   void OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk, Ready& ready);
   // Tells `to` how many bytes of the snapshot at `at` are stored here.
   void SendSnapshotAck(NodeId to, LogPosition at, Ready& ready);
-  void OnStored(const SnapshotStored& stored, Ready& ready);
-  void OnInstalled(const SnapshotInstalled& installed, Ready& ready);
+  void OnSnapshotStored(const SnapshotStored& stored, Ready& ready);
+  void OnSnapshotInstalled(const SnapshotInstalled& installed, Ready& ready);
 
   // snapshot.cc: the primary's side.
   void StartSnapshot(NodeId to, Ready& ready);
@@ -290,7 +291,7 @@ class PrimaryBackup : public Replicator {
   void Send(NodeId to, const Message& message, Promise promise, Ready& ready);
   void Refuse(Ticket ticket, wire::Outcome outcome, Ready& ready) const;
   void FailPending(Ready& ready);
-  void SetSafe(LogIndex safe, Ready& ready);
+  void SetSafeIndex(LogIndex safe, Ready& ready);
   Term epoch() const { return Term(view_.epoch.value()); }
   bool leads() const { return status_.role == Role::kLeader; }
   Promise MetaPromise() const { return {{}, meta_version_, {}}; }
@@ -305,10 +306,10 @@ class PrimaryBackup : public Replicator {
   ClusterView view_;  // of the greatest epoch seen
   MetaVersion meta_version_;
   LogView log_;
-  LogIndex durable_;  // durable end of this node's log
-  LogIndex applied_;
-  Term applied_term_;  // of the entry at `applied_`
-  LogIndex safe_;
+  LogIndex durable_index_;  // durable end of this node's log
+  LogIndex applied_index_;
+  Term applied_term_;  // of the entry at `applied_index_`
+  LogIndex safe_index_;
   // The disk was lost or corrupted. This node may not lead until it has been
   // brought up to date.
   bool lost_data_ = false;
@@ -317,7 +318,7 @@ class PrimaryBackup : public Replicator {
   // because it did not sync them. It has not compared its log with the
   // primary's since. Only chains use this.
   bool may_lack_acked_ = false;
-  bool latched_ = false;  // the log store failed
+  bool log_failed_ = false;  // the log store failed
   // Consecutive heartbeats with pending work but no progress: in making the log
   // or the view durable (log_stall_beats_), and in executing entries
   // (apply_stall_beats_). Only a primary counts them.
@@ -329,17 +330,17 @@ class PrimaryBackup : public Replicator {
   Broadcast broadcast_;
   FlatQueue<PendingWrite> writes_;  // by index
   FlatQueue<PendingRead> reads_;
-  Term primary_since_;     // the epoch in which this node became primary
-  LogIndex epoch_start_;   // the first entry of this epoch, which is empty
-  Nanos epoch_began_ = 0;  // monotonic time when this epoch began
-  std::uint64_t round_ = 0;
+  Term primary_since_;          // the epoch in which this node became primary
+  LogIndex epoch_start_index_;  // the first entry of this epoch, which is empty
+  Nanos epoch_began_ = 0;       // monotonic time when this epoch began
+  std::uint64_t read_round_ = 0;
   Nanos round_began_ = 0;  // monotonic
 
   // The primary answers without waiting for backups; each reply names the write
   // level that was really reached.
   bool degraded_ = false;
   wire::WriteLevel timed_out_level_;  // the level of the write that timed out
-  Now now_;                           // time of the current input
+  ClockReadings now_;                 // time of the current input
   // No other primary is appointed before this time, on the node's monotonic
   // clock.
   Nanos lease_until_ = 0;
@@ -366,14 +367,14 @@ class PrimaryBackup : public Replicator {
 
   // Backup.
   // Up to here the log agrees with that of this epoch's primary; 0: unknown.
-  LogIndex matched_;
-  LogIndex primary_safe_;  // as last reported by the primary
-  std::uint64_t round_seen_ = 0;
+  LogIndex match_index_;
+  LogIndex primary_safe_index_;  // as last reported by the primary
+  std::uint64_t last_seen_round_ = 0;
   std::set<NodeId> suspected_;  // by the failure detector
   // How often this backup has postponed its promotion because the failure
   // detector did not suspect the primary.
   std::uint32_t postponed_promotions_ = 0;
-  const Relay* relayed_ = nullptr;  // chains: the message being handled
+  const Relay* current_relay_ = nullptr;  // chains: the message being handled
   std::deque<ReadIndexWait> read_index_waits_;
   std::uint64_t read_index_id_ = 0;
   // The log up to `fresh_index_` has all entries that were committed before the
@@ -381,7 +382,7 @@ class PrimaryBackup : public Replicator {
   Nanos fresh_at_ = -1;
   LogIndex fresh_index_;
   bool wants_snapshot_ = false;
-  SnapshotIntake intake_;
+  SnapshotDownload snapshot_download_;
   Epoch install_epoch_;  // the epoch whose primary sent the snapshot
 };
 

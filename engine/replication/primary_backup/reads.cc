@@ -22,7 +22,7 @@ namespace {
 
 // The entry that a session read waits for. If a failover has lost the token's
 // entry, then the first entry of a newer epoch follows all that is left.
-LogIndex IndexFor(const wire::SessionToken& token, const LogView& log) {
+LogIndex SessionReadIndex(const wire::SessionToken& token, const LogView& log) {
   const Term epoch{token.version};
   if (epoch == Term{} || epoch >= log.last().term) return token.index;
   return std::min(token.index,
@@ -47,8 +47,9 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
       ready.reads.push_back({submit.ticket, LogIndex{0}, level, false});
       return;
     case ReadLevelKind::kSession:
-      ready.reads.push_back(
-          {submit.ticket, IndexFor(submit.request.token, log_), level, false});
+      ready.reads.push_back({submit.ticket,
+                             SessionReadIndex(submit.request.token, log_),
+                             level, false});
       return;
     case ReadLevelKind::kBounded:
       if (leads()) break;
@@ -62,8 +63,9 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
     return;
   }
   if (level.kind == ReadLevelKind::kLeader) {
-    ready.reads.push_back(
-        {submit.ticket, std::max(safe_, epoch_start_), level, false});
+    ready.reads.push_back({submit.ticket,
+                           std::max(safe_index_, epoch_start_index_), level,
+                           false});
     return;
   }
   const LogIndex at_least = MaxCommitted(&submit.request.command);
@@ -78,10 +80,10 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
     return;
   }
   // Without a lease, confirm the leadership by a read round.
-  reads_.push_back({submit.ticket, at_least, round_ + 1, now_.monotonic});
+  reads_.push_back({submit.ticket, at_least, read_round_ + 1, now_.monotonic});
   // Only one round runs at a time. Reads that arrive meanwhile share the next
   // one.
-  if (ConfirmedRound() >= round_) StartRound(ready);
+  if (ConfirmedReadRound() >= read_round_) StartReadRound(ready);
 }
 
 // In chain replication (chain.cc), entries pass from backup to backup, and the
@@ -90,61 +92,62 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
 LogIndex PrimaryBackup::MaxCommitted(const wire::Command* command) const {
   const bool chain = IsChain(model_options_.ship) &&
                      ChainTail() != options_.self &&
-                     (command == nullptr || IsDirty(*command));
-  return std::max(chain ? MaxAcknowledged() : safe_, epoch_start_);
+                     (command == nullptr || IsReadDirty(*command));
+  return std::max(chain ? MaxAcknowledged() : safe_index_, epoch_start_index_);
 }
 
-void PrimaryBackup::StartRound(Ready& ready) {
-  ++round_;
+void PrimaryBackup::StartReadRound(Ready& ready) {
+  ++read_round_;
   round_began_ = now_.monotonic;
   for (auto& [node, progress] : progress_) {
-    if (InSync(node)) Ship(node, progress, /*probe=*/true, ready);
+    if (InSync(node)) ReplicateTo(node, progress, /*probe=*/true, ready);
   }
-  ReleaseReads(ready);
+  ServeConfirmedReads(ready);
 }
 
-std::uint64_t PrimaryBackup::ConfirmedRound() const {
-  std::uint64_t responded = round_;
+std::uint64_t PrimaryBackup::ConfirmedReadRound() const {
+  std::uint64_t responded = read_round_;
   for (const auto& [node, progress] : progress_) {
-    if (InSync(node)) responded = std::min(responded, progress.round);
+    if (InSync(node))
+      responded = std::min(responded, progress.acked_read_round);
   }
   return responded;
 }
 
-void PrimaryBackup::ReleaseReads(Ready& ready) {
+void PrimaryBackup::ServeConfirmedReads(Ready& ready) {
   if (reads_.empty()) return;
-  const std::uint64_t responded = ConfirmedRound();
-  while (!reads_.empty() && reads_.front().round <= responded) {
+  const std::uint64_t responded = ConfirmedReadRound();
+  while (!reads_.empty() && reads_.front().read_round <= responded) {
     const PendingRead read = reads_.front();
     if (read.ticket == Ticket{0}) {
-      SendReadIndex(read.backup, read.id, read.at_least, ready);
+      SendReadIndex(read.backup, read.request_id, read.read_index, ready);
     } else {
       ready.reads.push_back(
-          {read.ticket, read.at_least, {ReadLevelKind::kStrong, 0}, false});
+          {read.ticket, read.read_index, {ReadLevelKind::kStrong, 0}, false});
     }
     reads_.pop_front();
   }
-  if (!reads_.empty() && responded >= round_) StartRound(ready);
+  if (!reads_.empty() && responded >= read_round_) StartReadRound(ready);
 }
 
 // Asks to remove the backups that have not answered a read round in time.
 // Writes do not always cause their removal: there may be no writes, or they may
 // need only some of the backups.
-void PrimaryBackup::MaybeShrinkForReads(Ready& ready) {
+void PrimaryBackup::MaybeShrinkInSyncForReads(Ready& ready) {
   const Nanos waited = now_.monotonic - std::max(round_began_, epoch_began_);
   if (model_options_.degrade != DegradeRule::kShrink ||
-      ConfirmedRound() >= round_ || waited < model_options_.degrade_after ||
-      !proposed_in_sync_.empty() || safe_ < epoch_start_ ||
-      WR_MUTANT(kPbReadsWaitForDead)) {
+      ConfirmedReadRound() >= read_round_ ||
+      waited < model_options_.degrade_after || !proposed_in_sync_.empty() ||
+      safe_index_ < epoch_start_index_ || WR_MUTANT(kPbReadsWaitForDead)) {
     return;
   }
   // A failover asks only the remaining backups. So wait until enough of them
   // have the writes that the removed ones have acknowledged.
-  const auto position = RequiredAckField(safe_.next());
+  const auto position = RequiredAckField(safe_index_.next());
   const bool safe_is_acked =
       !AckRuleIsOff() && model_options_.visible == Visibility::kAfterAck;
   const LogIndex acked =
-      safe_is_acked ? safe_ : AckedIndexAmong(view_.in_sync, position);
+      safe_is_acked ? safe_index_ : AckedIndexAmong(view_.in_sync, position);
   // A backup may answer the round and then fail before it has these writes. So
   // the wait for it is limited, too.
   const bool overdue = waited >= 2 * model_options_.degrade_after;
@@ -153,7 +156,8 @@ void PrimaryBackup::MaybeShrinkForReads(Ready& ready) {
     const auto it = progress_.find(node);
     if (it == progress_.end()) return false;
     const Progress& backup = it->second;
-    return backup.round < round_ || (overdue && backup.*position < acked);
+    return backup.acked_read_round < read_round_ ||
+           (overdue && backup.*position < acked);
   });
   if (AckedIndexAmong(kept, position) >= acked)
     ProposeInSync(std::move(kept), ready);
@@ -171,8 +175,8 @@ void PrimaryBackup::OnReadDone(const ReadDone& done, Ready& ready) {
   // read, so check the lease again.
   ReadConfirmation verdict{done.ticket, HasValidLease(), view_.primary};
   if (!verdict.ok) WR_MARK(kPrimaryBackupLeaseLost);
-  if (verdict.hint == options_.self) verdict.hint = kNoNode;
-  ready.verdicts.push_back(verdict);
+  if (verdict.leader_hint == options_.self) verdict.leader_hint = kNoNode;
+  ready.read_confirmations.push_back(verdict);
 }
 
 }  // namespace wringer::replication::primary_backup

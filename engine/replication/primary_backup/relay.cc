@@ -54,9 +54,9 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
                        progress.next > before && progress.next <= upto;
     if (!joins) continue;
     progress.RecordSent(upto);
-    relay.rest.push_back(node);
+    relay.next_hops.push_back(node);
   }
-  if (relay.rest.empty() && !chained()) {
+  if (relay.next_hops.empty() && !chained()) {
     SendEntries(head, before, upto, ready);
     return;
   }
@@ -64,8 +64,8 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
   Promise promise = MetaPromise();
   if (chained()) {
     promise.log = {log_.TermAt(upto), upto};
-    // If `needed` is set, the last backup of the chain commits the entries.
-    // Otherwise only the primary commits. Set it only if:
+    // If `required_holders` is set, the last backup of the chain commits the
+    // entries. Otherwise only the primary commits. Set it only if:
     //  - the entries pass through all in-sync backups;
     //  - the last entry is of this epoch, because entries of earlier epochs are
     //    committed only together with an entry of this epoch;
@@ -74,33 +74,35 @@ void PrimaryBackup::SendDownChain(NodeId head, LogIndex before, LogIndex upto,
     const auto in_sync = std::size_t(
         std::count_if(progress_.begin(), progress_.end(),
                       [this](const auto& one) { return InSync(one.first); }));
-    const bool all = relay.rest.size() + 1 == in_sync;
+    const bool all = relay.next_hops.size() + 1 == in_sync;
     const bool grows = join_pending_ || !proposed_in_sync_.empty();
     if (all && promise.log.term == epoch() && !grows) {
-      relay.needed = in_sync;
+      relay.required_holders = in_sync;
       chain_max_index_ = upto;
     }
   }
-  const Append first{{log_.TermAt(before), before}, safe_, round_, {}};
-  EncodeAppend(epoch(), first, log_, upto, &relay.append);
+  const Append first{
+      {log_.TermAt(before), before}, safe_index_, read_round_, {}};
+  EncodeAppend(epoch(), first, log_, upto, &relay.encoded_append);
   Send(head, {epoch(), std::move(relay)}, promise, ready);
 }
 
 void PrimaryBackup::OnRelay(Term epoch, const Relay& relay, Ready& ready) {
   Message message;
-  if (!Decode(relay.append, &message).ok()) return;
+  if (!Decode(relay.encoded_append, &message).ok()) return;
   if (!std::holds_alternative<Append>(message.body)) return;
   if (chained()) {
-    relayed_ = &relay;
+    current_relay_ = &relay;
     OnMessage(relay.origin, message, ready);
-    relayed_ = nullptr;
+    current_relay_ = nullptr;
     return;
   }
   // Backups of a newer epoch would refuse entries of this one.
-  if (epoch >= this->epoch() && !relay.rest.empty()) {
-    Relay next{
-        relay.origin, {relay.rest.begin() + 1, relay.rest.end()}, relay.append};
-    Send(relay.rest.front(), {epoch, std::move(next)}, {}, ready);
+  if (epoch >= this->epoch() && !relay.next_hops.empty()) {
+    Relay next{relay.origin,
+               {relay.next_hops.begin() + 1, relay.next_hops.end()},
+               relay.encoded_append};
+    Send(relay.next_hops.front(), {epoch, std::move(next)}, {}, ready);
   }
   OnMessage(relay.origin, message, ready);
 }

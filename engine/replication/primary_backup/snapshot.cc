@@ -19,14 +19,14 @@ void PrimaryBackup::OnSnapshotPart(const SnapshotPart& part, Ready& ready) {
   const auto it = progress_.find(part.peer);
   if (!leads() || it == progress_.end() || !it->second.snapshotting) return;
   Progress& progress = it->second;
-  if (!progress.OnPart(part)) {
+  if (!progress.OnSnapshotPart(part)) {
     // The snapshot no longer exists, so start again with a new one.
     progress.snapshotting = false;
     StartSnapshot(part.peer, ready);
     return;
   }
   Send(part.peer,
-       {epoch(), SnapshotChunk{part.at, part.offset, part.last,
+       {epoch(), SnapshotChunk{part.position, part.offset, part.last,
                                progress.diverged, part.bytes}},
        MetaPromise(), ready);
 }
@@ -36,7 +36,8 @@ void PrimaryBackup::OnSnapshotAck(NodeId from, const SnapshotAck& ack,
   const auto it = progress_.find(from);
   if (it == progress_.end()) return;
   Progress& progress = it->second;
-  if (!progress.snapshotting || ack.at != progress.snapshot_at) return;
+  if (!progress.snapshotting || ack.position != progress.snapshot_position)
+    return;
   if (!ack.installed) {
     progress.ContinueSnapshot(from, ack.next_offset, model_options_.max_batch,
                               ready);
@@ -46,8 +47,8 @@ void PrimaryBackup::OnSnapshotAck(NodeId from, const SnapshotAck& ack,
   // Sending continues after the snapshot, or after the last entry that the
   // backup has acknowledged if that is later.
   const LogIndex last = log_.last().index;
-  progress.EndSnapshot(std::min(ack.at.index, last), last);
-  Ship(from, progress, /*probe=*/true, ready);
+  progress.EndSnapshot(std::min(ack.position.index, last), last);
+  ReplicateTo(from, progress, /*probe=*/true, ready);
 }
 
 }  // namespace wringer::replication::primary_backup

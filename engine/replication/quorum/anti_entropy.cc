@@ -41,11 +41,12 @@ std::size_t BytesOf(const Item& item) {
 // at a time.
 void QuorumReplicator::DropStaleExchanges() {
   const Nanos limit =
-      std::max(quorum_options_.anti_entropy * 4, scan_time_ * 8);
-  std::erase_if(exchanges_, [&](const Exchange& exchange) {
+      std::max(quorum_options_.anti_entropy * 4, last_scan_duration_ * 8);
+  std::erase_if(exchanges_, [&](const AntiEntropyExchange& exchange) {
     const Nanos age = now_.monotonic - exchange.active_at;
     if (age <= limit) return false;
-    if (!exchange.scanned) scan_time_ = std::max(scan_time_, age);
+    if (!exchange.tree_complete)
+      last_scan_duration_ = std::max(last_scan_duration_, age);
     return true;
   });
 }
@@ -54,13 +55,14 @@ void QuorumReplicator::StartExchange(Ready& ready) {
   DropStaleExchanges();
   const std::size_t others = options_.members.size() - 1;
   if (others == 0 || exchanges_.size() >= kMaxExchanges) return;
-  const bool scans =
-      std::any_of(exchanges_.begin(), exchanges_.end(),
-                  [](const Exchange& e) { return e.initiator && !e.scanned; });
+  const bool scans = std::any_of(exchanges_.begin(), exchanges_.end(),
+                                 [](const AntiEntropyExchange& e) {
+                                   return e.initiator && !e.tree_complete;
+                                 });
   if (scans) return;
   const NodeId peer = NextPeer();
   if (IsTransferringTo(peer)) return;
-  Exchange& exchange = exchanges_.emplace_back();
+  AntiEntropyExchange& exchange = exchanges_.emplace_back();
   exchange.peer = peer;
   exchange.id = ++next_id_;
   exchange.initiator = true;
@@ -90,7 +92,7 @@ void QuorumReplicator::OnTreeOffer(NodeId from, TreeOffer offer, Ready& ready) {
   if (rebuilding() || offer.leaves.size() != kMerkleLeaves) return;
   if (exchanges_.size() >= kMaxExchanges || IsTransferringTo(from)) return;
   if (FindExchange(from, offer.id) != nullptr) return;  // a repeated message
-  Exchange& exchange = exchanges_.emplace_back();
+  AntiEntropyExchange& exchange = exchanges_.emplace_back();
   exchange.peer = from;
   exchange.id = offer.id;
   exchange.peer_leaves = std::move(offer.leaves);
@@ -99,17 +101,18 @@ void QuorumReplicator::OnTreeOffer(NodeId from, TreeOffer offer, Ready& ready) {
        std::string(), ready);
 }
 
-QuorumReplicator::Exchange* QuorumReplicator::FindExchange(NodeId peer,
-                                                           std::uint64_t id) {
-  const auto it = std::find_if(
-      exchanges_.begin(), exchanges_.end(), [&](const Exchange& exchange) {
-        return exchange.peer == peer && exchange.id == id;
-      });
+QuorumReplicator::AntiEntropyExchange* QuorumReplicator::FindExchange(
+    NodeId peer, std::uint64_t id) {
+  const auto it =
+      std::find_if(exchanges_.begin(), exchanges_.end(),
+                   [&](const AntiEntropyExchange& exchange) {
+                     return exchange.peer == peer && exchange.id == id;
+                   });
   return it == exchanges_.end() ? nullptr : &*it;
 }
 
 void QuorumReplicator::EndExchange(NodeId peer, std::uint64_t id) {
-  std::erase_if(exchanges_, [&](const Exchange& e) {
+  std::erase_if(exchanges_, [&](const AntiEntropyExchange& e) {
     return e.peer == peer && e.id == id;
   });
 }
@@ -120,9 +123,9 @@ void QuorumReplicator::NextPage(const StoreWork& work,
   Scan(work, StoreSpace::kData, done.items.back().first + '\0', ready);
 }
 
-void QuorumReplicator::ScanTree(const StoreWork& work,
-                                const StoreScanDone& done, Ready& ready) {
-  Exchange* exchange = FindExchange(work.peer, work.id);
+void QuorumReplicator::OnTreeScanPage(const StoreWork& work,
+                                      const StoreScanDone& done, Ready& ready) {
+  AntiEntropyExchange* exchange = FindExchange(work.peer, work.id);
   if (exchange == nullptr) return;
   for (const Item& item : done.items) {
     if (CollectTombstone(item, ready) || TombstoneIfExpired(item, ready))
@@ -130,7 +133,7 @@ void QuorumReplicator::ScanTree(const StoreWork& work,
     const bool shared = ring_.Owns(options_.self, item.first) &&
                         ring_.Owns(exchange->peer, item.first);
     if (shared && WR_PLANTED(kQuorumTreeHashesKeys)) {
-      exchange->tree.Add(item.first, Versioned());
+      exchange->tree.Add(item.first, VersionedValue());
       continue;
     }
     if (shared) exchange->tree.Add(item.first, item.second);
@@ -142,9 +145,10 @@ void QuorumReplicator::ScanTree(const StoreWork& work,
   }
 }
 
-void QuorumReplicator::OnTreeBuilt(Exchange& exchange, Ready& ready) {
-  exchange.scanned = true;
-  scan_time_ = now_.monotonic - exchange.started_at;
+void QuorumReplicator::OnTreeBuilt(AntiEntropyExchange& exchange,
+                                   Ready& ready) {
+  exchange.tree_complete = true;
+  last_scan_duration_ = now_.monotonic - exchange.started_at;
   if (exchange.initiator) {
     Send(exchange.peer, TreeOffer{exchange.id, exchange.tree.leaves()}, {},
          ready);
@@ -154,7 +158,7 @@ void QuorumReplicator::OnTreeBuilt(Exchange& exchange, Ready& ready) {
   for (std::uint32_t leaf = 0; leaf < kMerkleLeaves; ++leaf) {
     if (exchange.tree.leaves()[leaf] != exchange.peer_leaves[leaf]) {
       diff.leaves.push_back(leaf);
-      exchange.leaves.insert(leaf);
+      exchange.differing_leaves.insert(leaf);
     }
   }
   Send(exchange.peer, diff, {}, ready);
@@ -166,37 +170,38 @@ void QuorumReplicator::OnTreeBuilt(Exchange& exchange, Ready& ready) {
 
 void QuorumReplicator::OnTreeDiff(NodeId from, const TreeDiff& diff,
                                   Ready& ready) {
-  Exchange* exchange = FindExchange(from, diff.id);
+  AntiEntropyExchange* exchange = FindExchange(from, diff.id);
   if (exchange == nullptr || !exchange->initiator) return;
-  exchange->leaves.insert(diff.leaves.begin(), diff.leaves.end());
-  if (exchange->leaves.empty()) return EndExchange(from, diff.id);
+  exchange->differing_leaves.insert(diff.leaves.begin(), diff.leaves.end());
+  if (exchange->differing_leaves.empty()) return EndExchange(from, diff.id);
   Scan({StoreWork::Kind::kDiffScan, from, diff.id}, StoreSpace::kData,
        std::string(), ready);
 }
 
-void QuorumReplicator::ScanDiff(const StoreWork& work,
-                                const StoreScanDone& done, Ready& ready) {
-  Exchange* exchange = FindExchange(work.peer, work.id);
+void QuorumReplicator::OnDiffScanPage(const StoreWork& work,
+                                      const StoreScanDone& done, Ready& ready) {
+  AntiEntropyExchange* exchange = FindExchange(work.peer, work.id);
   if (exchange == nullptr) return;
   Items items;
   for (const Item& item : done.items) {
-    // Skip a tombstone that ScanTree() is removing. Otherwise this node could
-    // send its tombstone, remove it, and get the peer's older value. Then the
-    // peer has the tombstone and this node has the value. They would swap these
-    // again in each exchange, and never agree.
+    // Skip a tombstone that OnTreeScanPage() is removing. Otherwise this node
+    // could send its tombstone, remove it, and get the peer's older value. Then
+    // the peer has the tombstone and this node has the value. They would swap
+    // these again in each exchange, and never agree.
     if (IsCollectableTombstone(item)) continue;
-    const bool wanted = exchange->leaves.contains(MerkleLeaf(item.first)) &&
-                        ring_.Owns(options_.self, item.first) &&
-                        ring_.Owns(exchange->peer, item.first);
+    const bool wanted =
+        exchange->differing_leaves.contains(MerkleLeaf(item.first)) &&
+        ring_.Owns(options_.self, item.first) &&
+        ring_.Owns(exchange->peer, item.first);
     if (!wanted) continue;
     items.items.push_back(item);
-    exchange->unconfirmed += BytesOf(item);
+    exchange->unconfirmed_bytes += BytesOf(item);
   }
   exchange->active_at = now_.monotonic;
   const bool more = done.more && !done.items.empty();
-  if (more && exchange->unconfirmed >= kWindowBytes) {
-    exchange->next = done.items.back().first + '\0';
-    return SendAndWait(*exchange, std::move(items), ready);
+  if (more && exchange->unconfirmed_bytes >= kWindowBytes) {
+    exchange->resume_key = done.items.back().first + '\0';
+    return SendItemsAndRequestAck(*exchange, std::move(items), ready);
   }
   if (!items.items.empty()) Send(work.peer, items, {}, ready);
   if (more) {
@@ -206,28 +211,28 @@ void QuorumReplicator::ScanDiff(const StoreWork& work,
   EndExchange(work.peer, work.id);
 }
 
-void QuorumReplicator::SendAndWait(Exchange& exchange, Items items,
-                                   Ready& ready) {
+void QuorumReplicator::SendItemsAndRequestAck(AntiEntropyExchange& exchange,
+                                              Items items, Ready& ready) {
   WR_CHECK(!items.items.empty());
   Item last = std::move(items.items.back());
   items.items.pop_back();
   if (!items.items.empty()) Send(exchange.peer, std::move(items), {}, ready);
-  exchange.unconfirmed = 0;
-  exchange.awaited = ++next_id_;
+  exchange.unconfirmed_bytes = 0;
+  exchange.awaited_ack_id = ++next_id_;
   Send(exchange.peer,
-       WriteRequest{*exchange.awaited, std::move(last.first),
+       WriteRequest{*exchange.awaited_ack_id, std::move(last.first),
                     std::move(last.second)},
        {}, ready);
 }
 
 bool QuorumReplicator::OnItemsStored(NodeId from, std::uint64_t id,
                                      Ready& ready) {
-  for (Exchange& exchange : exchanges_) {
-    if (exchange.peer != from || exchange.awaited != id) continue;
-    exchange.awaited.reset();
-    exchange.confirmed = true;
+  for (AntiEntropyExchange& exchange : exchanges_) {
+    if (exchange.peer != from || exchange.awaited_ack_id != id) continue;
+    exchange.awaited_ack_id.reset();
+    exchange.any_data_confirmed = true;
     Scan({StoreWork::Kind::kDiffScan, from, exchange.id}, StoreSpace::kData,
-         std::move(exchange.next), ready);
+         std::move(exchange.resume_key), ready);
     return true;
   }
   return false;
@@ -237,15 +242,15 @@ bool QuorumReplicator::OnItemsStored(NodeId from, std::uint64_t id,
 // exchanges with that peer would send the same items again and slow it down.
 bool QuorumReplicator::IsTransferringTo(NodeId peer) const {
   return std::any_of(
-      exchanges_.begin(), exchanges_.end(), [&](const Exchange& e) {
-        return e.peer == peer && e.confirmed &&
+      exchanges_.begin(), exchanges_.end(), [&](const AntiEntropyExchange& e) {
+        return e.peer == peer && e.any_data_confirmed &&
                now_.monotonic - e.active_at < quorum_options_.anti_entropy;
       });
 }
 
 void QuorumReplicator::OnItems(Items items, Ready& ready) {
   for (Item& item : items.items) {
-    Observe(item.second.version);
+    AdvanceClockTo(item.second.version);
     if (!ring_.Owns(options_.self, item.first)) continue;
     MergeItem({}, std::move(item.first), std::move(item.second), ready);
   }
@@ -269,7 +274,7 @@ bool QuorumReplicator::IsCollectableTombstone(const Item& item) const {
 // greater than the value's, and less than that of every later write.
 bool QuorumReplicator::TombstoneIfExpired(const Item& item, Ready& ready) {
   if (!HasExpired(item.second)) return false;
-  Versioned deletion{
+  VersionedValue deletion{
       .version = item.second.version, .tombstone = true, .value = {}};
   deletion.version.op = wire::ExpiredTag(deletion.version.op);
   MergeItem({}, item.first, std::move(deletion), ready);
@@ -280,11 +285,11 @@ bool QuorumReplicator::CollectTombstone(const Item& item, Ready& ready) {
   if (!IsCollectableTombstone(item)) return false;
   WR_MARK(kQuorumTombstoneCollected);
   Merge& removal = ready.merges.emplace_back();
-  removal.op = StoreOp(++next_store_op_);
+  removal.op = StoreOpId(++next_store_op_);
   removal.key = item.first;
   removal.value = item.second;
   removal.remove = true;
-  work_[removal.op] = {};
+  pending_store_work_[removal.op] = {};
   return true;
 }
 

@@ -17,35 +17,36 @@ namespace {
 constexpr std::uint64_t kBoundStep = 1 * kSecond;
 }  // namespace
 
-std::uint64_t QuorumReplicator::NextTime(Ready& ready) {
+std::uint64_t QuorumReplicator::NextTimestamp(Ready& ready) {
   const auto wall = static_cast<std::uint64_t>(std::max<Nanos>(now_.wall, 1));
   if (WR_MUTANT(kQuorumRawWallClock)) {
     return status_.last_issued_time = wall;
   }
-  const std::uint64_t next = std::max(last_time_ + 1, wall);
-  if (next + kBoundStep / 2 > bound_) {
-    bound_ = next + kBoundStep;
+  const std::uint64_t next = std::max(last_timestamp_ + 1, wall);
+  if (next + kBoundStep / 2 > clock_bound_) {
+    clock_bound_ = next + kBoundStep;
     ExtendBound(ready);
   }
-  if (next > durable_bound_) return 0;
-  last_time_ = next;
+  if (next > durable_clock_bound_) return 0;
+  last_timestamp_ = next;
   return status_.last_issued_time = next;
 }
 
-void QuorumReplicator::Observe(const Version& version) {
-  if (!abd()) last_time_ = std::max(last_time_, version.time);
+void QuorumReplicator::AdvanceClockTo(const Version& version) {
+  if (!abd()) last_timestamp_ = std::max(last_timestamp_, version.time);
 }
 
 void QuorumReplicator::ExtendBound(Ready& ready) {
   const auto wall = static_cast<std::uint64_t>(std::max<Nanos>(now_.wall, 0));
-  bound_ = std::max(bound_, std::max(last_time_, wall) + kBoundStep);
+  clock_bound_ =
+      std::max(clock_bound_, std::max(last_timestamp_, wall) + kBoundStep);
   std::string bytes;
   Writer w(&bytes);
-  w.U64(bound_);
+  w.U64(clock_bound_);
   w.U64(rebuilding() ? rebuild_->rebuild_id : 0);
   w.Flush();
   ++meta_version_;
-  bounds_[meta_version_] = bound_;
+  pending_clock_bounds_[meta_version_] = clock_bound_;
   ready.meta = Meta{meta_version_, std::move(bytes)};
 }
 
@@ -56,7 +57,7 @@ void QuorumReplicator::WakeClockWaiters(Ready& ready) {
     const auto it = operations_.find(id);
     if (it == operations_.end()) continue;
     Operation& op = it->second;
-    const std::uint64_t time = NextTime(ready);
+    const std::uint64_t time = NextTimestamp(ready);
     if (time == 0) {
       clock_waiters_.push_back(id);
       continue;
@@ -64,7 +65,7 @@ void QuorumReplicator::WakeClockWaiters(Ready& ready) {
     op.value.version = {time, options_.self, op.command.op};
     if (keeps_dots() && !BuildDottedValue(op)) {
       op.value = {};  // nothing was written
-      op.required = 0;
+      op.required_responses = 0;
       Respond(id, ready);
       continue;
     }

@@ -54,7 +54,7 @@ void QuorumReplicator::OnSubmit(const Submit& submit, Ready& ready) {
     Refuse(submit.ticket, Outcome::kUnsupported, ready);
     return;
   }
-  if (latched_) {
+  if (log_failed_) {
     Refuse(submit.ticket, Outcome::kUnavailable, ready);
     return;
   }
@@ -74,40 +74,40 @@ void QuorumReplicator::OnSubmit(const Submit& submit, Ready& ready) {
   Operation& op = operations_[id];
   op.ticket = submit.ticket;
   op.change = std::move(change);
-  op.read = command.kind == OpKind::kGet;
+  op.is_read = command.kind == OpKind::kGet;
   op.read_level = submit.request.read_level;
   op.write_level = submit.request.write_level;
   op.command = command;
   op.owners = ring_.Owners(command.key);
   // The client may have written or read a version from another node whose
   // clock is ahead of ours. Its next write must get a greater one.
-  Observe({submit.request.token.version, NodeId{}, OpId{}});
+  AdvanceClockTo({submit.request.token.version, NodeId{}, OpId{}});
   SetDeadline(id, &op);
-  op.counts_until = now_.monotonic + AckValidityPeriod();
+  op.acks_valid_until = now_.monotonic + AckValidityPeriod();
   if (!deadline_armed_) {
     deadline_armed_ = true;
-    Arm(kDeadline, quorum_options_.request_timeout, ready);
+    ArmTimer(kDeadline, quorum_options_.request_timeout, ready);
   }
-  if (op.read) {
+  if (op.is_read) {
     const bool one = op.read_level.kind == ReadLevelKind::kLocal;
     StartReadPhase(id, one ? 1 : quorum_options_.r, ready);
     return;
   }
   op.value.tombstone = command.kind == OpKind::kDelete;
   op.value.value = command.value;
-  op.value.expires = op.value.tombstone ? 0 : command.time.value_or(0);
+  op.value.expires_at_ms = op.value.tombstone ? 0 : command.time.value_or(0);
   if (keeps_dots()) ++keys_in_flight_[command.key].operations;
   if (abd() || keeps_dots()) {
-    StartReadPhase(id, ReadsBeforeWrite(op), ready);
+    StartReadPhase(id, ReadQuorumForWrite(op), ready);
     return;
   }
-  op.phase = Operation::Phase::kClock;
+  op.phase = Operation::Phase::kAwaitClockBound;
   clock_waiters_.push_back(id);
   WakeClockWaiters(ready);
 }
 
-bool QuorumReplicator::InScope(NodeId owner) const {
-  const std::vector<NodeId>& region = options_.region;
+bool QuorumReplicator::CountsTowardQuorum(NodeId owner) const {
+  const std::vector<NodeId>& region = options_.region_members;
   return quorum_options_.scope == QuorumScope::kAll || owner == options_.self ||
          std::binary_search(region.begin(), region.end(), owner);
 }
@@ -115,16 +115,16 @@ bool QuorumReplicator::InScope(NodeId owner) const {
 // A change of a counter or set must see all earlier writes of this node
 // (dotted.h). If this node's store lacks these writes, ask enough owners that
 // at least one of them has each write.
-std::size_t QuorumReplicator::ReadsBeforeWrite(const Operation& op) const {
+std::size_t QuorumReplicator::ReadQuorumForWrite(const Operation& op) const {
   const bool merges = op.change || IsCounterOrSet(op.value.value);
-  if (quorum_options_.versions != VersionScheme::kMerge || !merges)
+  if (quorum_options_.versions != VersionScheme::kMergeCrdts || !merges)
     return quorum_options_.r;
   std::size_t owners = 0;
   std::size_t others = 0;
   for (const NodeId owner : op.owners) {
     if (owner == options_.self && !rebuilding()) return quorum_options_.r;
-    owners += InScope(owner) ? 1u : 0u;
-    others += InScope(owner) && owner != options_.self ? 1u : 0u;
+    owners += CountsTowardQuorum(owner) ? 1u : 0u;
+    others += CountsTowardQuorum(owner) && owner != options_.self ? 1u : 0u;
   }
   const std::size_t overlap =
       owners - std::min<std::size_t>(quorum_options_.w, owners) + 1;
@@ -135,14 +135,14 @@ void QuorumReplicator::StartReadPhase(std::uint64_t id, std::size_t required,
                                       Ready& ready) {
   Operation& op = operations_.at(id);
   op.phase = Operation::Phase::kReadPhase;
-  op.asked_at = now_.monotonic;
-  op.required = required;
+  op.phase_began_at = now_.monotonic;
+  op.required_responses = required;
   for (NodeId owner : op.owners) {
-    if (!InScope(owner)) continue;
+    if (!CountsTowardQuorum(owner)) continue;
     if (owner != options_.self) {
       Send(owner, ReadRequest{id, op.command.key}, {}, ready);
     } else if (!rebuilding()) {
-      op.reads_own = true;
+      op.reads_local_store = true;
       ReadStore({StoreWork::Kind::kOwnRead, options_.self, id}, op.command.key,
                 ready);
     }
@@ -156,14 +156,14 @@ void QuorumReplicator::OnReadReply(NodeId from, const ReadReply& reply,
   Operation& op = it->second;
   const bool owner = absl::c_linear_search(op.owners, from);
   if (!owner || op.replies.contains(from)) return;
-  op.replies[from] = reply.held;
-  if (reply.held) Observe(reply.held->version);
+  op.replies[from] = reply.stored_value;
+  if (reply.stored_value) AdvanceClockTo(reply.stored_value->version);
   if (op.phase == Operation::Phase::kReadPhase) {
     if (HasReadQuorum(op)) OnReadQuorum(reply.id, ready);
     return;
   }
   // A late response: repair the owner if its value is stale.
-  if (op.read && op.found && IsStale(reply.held, op.value) &&
+  if (op.is_read && op.found && IsStale(reply.stored_value, op.value) &&
       quorum_options_.repair != RepairRule::kNone && from != options_.self) {
     Send(from, WriteRequest{0, op.command.key, op.value}, {}, ready);
   }
@@ -172,62 +172,66 @@ void QuorumReplicator::OnReadReply(NodeId from, const ReadReply& reply,
 // If concurrent values are kept (dotted.h), a write must also wait for this
 // node's own store, so that it sees all earlier writes of this node.
 bool QuorumReplicator::HasReadQuorum(const Operation& op) const {
-  const bool waits = !op.read && keeps_dots() && op.reads_own &&
+  const bool waits = !op.is_read && keeps_dots() && op.reads_local_store &&
                      !op.replies.contains(options_.self);
-  return op.replies.size() >= op.required && !waits;
+  return op.replies.size() >= op.required_responses && !waits;
 }
 
-bool QuorumReplicator::IsStale(const std::optional<Versioned>& held,
-                               const Versioned& value) const {
+bool QuorumReplicator::IsStale(const std::optional<VersionedValue>& held,
+                               const VersionedValue& value) const {
   if (!held) return true;
-  return keeps_dots() ? Join(*held, value) != *held
+  return keeps_dots() ? MergeVersioned(*held, value) != *held
                       : held->version < value.version;
 }
 
 bool QuorumReplicator::BuildDottedValue(Operation& op) {
-  std::optional<Versioned>& newest = keys_in_flight_.at(op.command.key).newest;
-  if (newest) op.held = op.held ? Join(*op.held, *newest) : *newest;
+  std::optional<VersionedValue>& newest =
+      keys_in_flight_.at(op.command.key).newest;
+  if (newest)
+    op.previous_value = op.previous_value
+                            ? MergeVersioned(*op.previous_value, *newest)
+                            : *newest;
   if (op.change) {
     std::optional<std::string> next =
-        ApplyCrdtChange(op.held, *op.change, &op.result);
+        ApplyCrdtChange(op.previous_value, *op.change, &op.result);
     if (!next) return false;
     op.value.value = *std::move(next);
   }
-  op.value = ApplyWrite(op.held, std::move(op.value),
-                        quorum_options_.versions == VersionScheme::kMerge);
+  op.value = ApplyWrite(op.previous_value, std::move(op.value),
+                        quorum_options_.versions == VersionScheme::kMergeCrdts);
   newest = op.value;
   return true;
 }
 
 void QuorumReplicator::OnReadQuorum(std::uint64_t id, Ready& ready) {
   Operation& op = operations_.at(id);
-  const Versioned* newest = nullptr;
+  const VersionedValue* newest = nullptr;
   for (const auto& [node, held] : op.replies) {
     const bool newer =
         held && (newest == nullptr || held->version > newest->version);
     if (!newer) continue;
     // Tombstones must be compared too. Otherwise an owner that missed the
     // deletion would bring the value back.
-    const bool skipped = op.read && held->tombstone;
+    const bool skipped = op.is_read && held->tombstone;
     if (skipped && WR_MUTANT(kQuorumReadSkipsTombstones)) continue;
     newest = &*held;
   }
-  std::optional<Versioned> joined;
+  std::optional<VersionedValue> joined;
   if (keeps_dots() && newest != nullptr) {
     joined = *newest;
     for (const auto& [node, held] : op.replies) {
-      if (held) joined = Join(*joined, *held);
+      if (held) joined = MergeVersioned(*joined, *held);
     }
     newest = &*joined;
   }
-  if (!op.read && keeps_dots()) {
-    op.held = std::move(joined);
-    op.phase = Operation::Phase::kClock;
+  if (!op.is_read && keeps_dots()) {
+    op.previous_value = std::move(joined);
+    op.phase = Operation::Phase::kAwaitClockBound;
     clock_waiters_.push_back(id);
     WakeClockWaiters(ready);
     return;
   }
-  if (!op.read) {
+  if (!op.is_read) {
     // The write must get a greater version than all that were read (rule 4).
     const std::uint64_t seen = newest == nullptr ? 0 : newest->version.time;
     op.value.version = {seen + 1, options_.self, op.command.op};
@@ -245,8 +249,8 @@ void QuorumReplicator::OnReadQuorum(std::uint64_t id, Ready& ready) {
   }
   // Owners that already hold the value need not be asked to store it.
   for (const auto& [node, held] : op.replies) {
-    if (IsStale(held, op.value) || op.wiped.contains(node)) continue;
-    op.stored.insert(node);
+    if (IsStale(held, op.value) || op.wiped_owners.contains(node)) continue;
+    op.acked_owners.insert(node);
   }
   StartWritePhase(id, quorum_options_.w, ready);
 }
@@ -256,8 +260,8 @@ void QuorumReplicator::RepairStale(const Operation& op, Ready& ready) {
   for (const auto& [node, held] : op.replies) {
     if (!IsStale(held, op.value)) continue;
     WR_MARK(kQuorumReadRepair);
-    Versioned value = op.value;
-    if (WR_PLANTED(kQuorumRepairDropsTtl)) value.expires = 0;
+    VersionedValue value = op.value;
+    if (WR_PLANTED(kQuorumRepairDropsTtl)) value.expires_at_ms = 0;
     if (node == options_.self) {
       MergeItem({}, op.command.key, std::move(value), ready);
     } else {
@@ -270,14 +274,14 @@ void QuorumReplicator::StartWritePhase(std::uint64_t id, std::size_t required,
                                        Ready& ready) {
   Operation& op = operations_.at(id);
   op.phase = Operation::Phase::kWritePhase;
-  op.asked_at = now_.monotonic;
-  op.required = required;
+  op.phase_began_at = now_.monotonic;
+  op.required_responses = required;
   if (HasWriteQuorum(op)) {
     Respond(id, ready);
     return;
   }
   for (NodeId owner : op.owners) {
-    if (op.stored.contains(owner)) continue;
+    if (op.acked_owners.contains(owner)) continue;
     if (owner == options_.self) {
       MergeItem({StoreWork::Kind::kOwnWrite, owner, id}, op.command.key,
                 op.value, ready);
@@ -289,38 +293,40 @@ void QuorumReplicator::StartWritePhase(std::uint64_t id, std::size_t required,
 
 // Hints count only if the options or the write level allow it (rule 6).
 bool QuorumReplicator::CountsHints(const Operation& op) const {
-  return !op.read && (quorum_options_.sloppy ||
-                      op.write_level.kind == WriteLevelKind::kAny ||
-                      WR_MUTANT(kQuorumHintsCount));
+  return !op.is_read && (quorum_options_.sloppy ||
+                         op.write_level.kind == WriteLevelKind::kAny ||
+                         WR_MUTANT(kQuorumHintsCount));
 }
 
 bool QuorumReplicator::HasWriteQuorum(const Operation& op) const {
   // Late copies must not count (rule 7). The deadline's timer does not ensure
   // this: after a pause, this node may handle answers before the timer.
-  if (now_.monotonic > op.counts_until) return false;
-  if (!op.read && keeps_dots() && !op.stored.contains(options_.self) &&
+  if (now_.monotonic > op.acks_valid_until) return false;
+  if (!op.is_read && keeps_dots() && !op.acked_owners.contains(options_.self) &&
       ring_.Owns(options_.self, op.command.key)) {
     return false;
   }
   const bool everywhere = op.write_level.kind == WriteLevelKind::kAll;
   auto stored = std::size_t(std::count_if(
-      op.stored.begin(), op.stored.end(),
-      [&](NodeId owner) { return everywhere || InScope(owner); }));
+      op.acked_owners.begin(), op.acked_owners.end(),
+      [&](NodeId owner) { return everywhere || CountsTowardQuorum(owner); }));
   if (CountsHints(op)) {
-    for (NodeId owner : op.hinted) {
-      if (!op.stored.contains(owner)) ++stored;
+    for (NodeId owner : op.hinted_owners) {
+      if (!op.acked_owners.contains(owner)) ++stored;
     }
   }
-  return stored >= op.required;
+  return stored >= op.required_responses;
 }
 
-void QuorumReplicator::OnStored(std::uint64_t id, NodeId owner, Ready& ready) {
+void QuorumReplicator::OnOwnerStored(std::uint64_t id, NodeId owner,
+                                     Ready& ready) {
   const auto it = operations_.find(id);
   if (it == operations_.end()) return OnLateResponse(id);
   Operation& op = it->second;
   if (!absl::c_linear_search(op.owners, owner)) return;
-  if (op.wiped.contains(owner)) return;  // it may have answered before the loss
-  op.stored.insert(owner);
+  if (op.wiped_owners.contains(owner))
+    return;  // it may have answered before the loss
+  op.acked_owners.insert(owner);
   if (op.phase == Operation::Phase::kWritePhase && HasWriteQuorum(op)) {
     Respond(id, ready);
   }
@@ -329,28 +335,30 @@ void QuorumReplicator::OnStored(std::uint64_t id, NodeId owner, Ready& ready) {
 // On a slow network, two round trips may exceed the timeout without any queue.
 // So a response is overdue only if its own round trip did.
 void QuorumReplicator::OnLateResponse(std::uint64_t id) {
-  const auto it = timed_out_.find(id);
-  if (it == timed_out_.end()) return;
+  const auto it = timed_out_ops_.find(id);
+  if (it == timed_out_ops_.end()) return;
   if (now_.monotonic - it->second > quorum_options_.request_timeout)
-    ++status_.overdue;
+    ++status_.overdue_work_count;
 }
 
-void QuorumReplicator::DiscountCopies(NodeId owner) {
+void QuorumReplicator::InvalidateAcksFrom(NodeId owner) {
   for (auto& [id, op] : operations_) {
     if (op.phase == Operation::Phase::kDone) continue;
-    op.stored.erase(owner);
-    op.wiped.insert(owner);
+    op.acked_owners.erase(owner);
+    op.wiped_owners.insert(owner);
   }
 }
 
-void QuorumReplicator::OnHinted(std::uint64_t id, NodeId owner, Ready& ready) {
+void QuorumReplicator::OnHintStored(std::uint64_t id, NodeId owner,
+                                    Ready& ready) {
   const auto it = operations_.find(id);
   if (it == operations_.end()) return;
   Operation& op = it->second;
   op.hint_pending.erase(owner);
-  op.hinted.insert(owner);
+  op.hinted_owners.insert(owner);
   if (op.phase == Operation::Phase::kWritePhase && HasWriteQuorum(op)) {
-    if (op.stored.size() < op.required) WR_MARK(kQuorumSloppyAck);
+    if (op.acked_owners.size() < op.required_responses)
+      WR_MARK(kQuorumSloppyAck);
     Respond(id, ready);
   }
 }
@@ -367,41 +375,43 @@ void QuorumReplicator::Respond(std::uint64_t id, Ready& ready) {
   r.read_level = op.read_level;
   r.write_level = op.write_level;
   // If the level was reached only by counting hints, report only level `any`.
-  if (!op.read && op.stored.size() < op.required) {
+  if (!op.is_read && op.acked_owners.size() < op.required_responses) {
     r.write_level = {WriteLevelKind::kAny, 0};
   }
   r.tag = op.value.version.op;
   r.token.version = op.value.version.time;
-  r.found = !op.value.tombstone && (op.found || !op.read);
-  if (op.read && HasExpired(op.value)) {
+  r.found = !op.value.tombstone && (op.found || !op.is_read);
+  if (op.is_read && HasExpired(op.value)) {
     r.found = false;
     r.tag = wire::ExpiredTag(r.tag);
   }
-  if (op.read && r.found) r.value = op.value.value;
+  if (op.is_read && r.found) r.value = op.value.value;
   if (op.change) {
-    txn::EncodeBatchResult({.failed = {}, .results = {op.result}}, &r.value);
+    txn::EncodeBatchResult({.failed_expect_index = {}, .results = {op.result}},
+                           &r.value);
   }
-  if (op.read && keeps_dots()) r.others = SiblingValues(op.value);
+  if (op.is_read && keeps_dots()) r.sibling_values = SiblingValues(op.value);
   RepairStale(op, ready);
 }
 
 void QuorumReplicator::StoreHints(std::uint64_t id, Operation& op,
                                   Ready& ready) {
-  if (!quorum_options_.hints || op.read) return;
+  if (!quorum_options_.hints || op.is_read) return;
   const bool needed = op.phase != Operation::Phase::kDone && CountsHints(op);
   for (NodeId owner : op.owners) {
-    const bool has = op.stored.contains(owner) || op.hinted.contains(owner) ||
+    const bool has = op.acked_owners.contains(owner) ||
+                     op.hinted_owners.contains(owner) ||
                      op.hint_pending.contains(owner) || owner == options_.self;
     if (has || !(needed || AcceptsHints(owner))) continue;
     WR_MARK(kQuorumHintKept);
     op.hint_pending.insert(owner);
     Merge& merge = ready.merges.emplace_back();
-    merge.op = StoreOp(++next_store_op_);
+    merge.op = StoreOpId(++next_store_op_);
     merge.space = StoreSpace::kHint;
     merge.owner = owner;
     merge.key = op.command.key;
     merge.value = op.value;
-    work_[merge.op] = {StoreWork::Kind::kHint, owner, id};
+    pending_store_work_[merge.op] = {StoreWork::Kind::kHint, owner, id};
   }
 }
 
@@ -424,8 +434,8 @@ void QuorumReplicator::ExpireOperations(Ready& ready) {
   for (const std::uint64_t id : due) {
     Operation& op = operations_.at(id);
     WR_CHECK(op.deadline <= now_.monotonic);
-    const bool storing = !op.read && op.value.version.time != 0;
-    if (storing && op.hinted.empty() && op.hint_pending.empty()) {
+    const bool storing = !op.is_read && op.value.version.time != 0;
+    if (storing && op.hinted_owners.empty() && op.hint_pending.empty()) {
       StoreHints(id, op, ready);
       // Hints may still complete the write, so extend the deadline.
       if (op.phase != Operation::Phase::kDone && !op.hint_pending.empty()) {
@@ -439,16 +449,16 @@ void QuorumReplicator::ExpireOperations(Ready& ready) {
     const Operation& op = operations_.at(id);
     if (op.phase != Operation::Phase::kDone) {
       constexpr std::size_t kRemembered = 256;
-      if (timed_out_.size() == kRemembered)
-        timed_out_.erase(timed_out_.begin());
-      timed_out_[id] = op.asked_at;
+      if (timed_out_ops_.size() == kRemembered)
+        timed_out_ops_.erase(timed_out_ops_.begin());
+      timed_out_ops_[id] = op.phase_began_at;
     }
     // The write may still take effect later, so its outcome is unknown (rule
     // 9). A read has no effect.
-    Refuse(op.ticket, op.read ? Outcome::kUnavailable : Outcome::kUnknown,
+    Refuse(op.ticket, op.is_read ? Outcome::kUnavailable : Outcome::kUnknown,
            ready);
     const auto writing = keys_in_flight_.find(op.command.key);
-    if (!op.read && writing != keys_in_flight_.end() &&
+    if (!op.is_read && writing != keys_in_flight_.end() &&
         --writing->second.operations == 0) {
       keys_in_flight_.erase(writing);
     }
@@ -456,7 +466,7 @@ void QuorumReplicator::ExpireOperations(Ready& ready) {
   }
   if (!deadlines_.empty()) {
     deadline_armed_ = true;
-    Arm(kDeadline, deadlines_.begin()->first - now_.monotonic, ready);
+    ArmTimer(kDeadline, deadlines_.begin()->first - now_.monotonic, ready);
   }
 }
 

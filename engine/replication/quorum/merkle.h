@@ -25,7 +25,7 @@ class MerkleTree {
  public:
   MerkleTree() : leaves_(kMerkleLeaves, 0) {}
 
-  void Add(Slice key, const Versioned& value) {
+  void Add(Slice key, const VersionedValue& value) {
     std::uint64_t h = Hash64(key, /*seed=*/2);
     h = Mix64(h ^ value.version.time);
     h = Mix64(h ^ value.version.node.value());

@@ -11,13 +11,13 @@ constexpr std::uint8_t kTombstone = 1;
 constexpr std::uint8_t kDots = 2;
 constexpr std::uint8_t kHasExpiry = 4;
 
-std::uint8_t FlagsOf(const Versioned& v) {
-  const bool ends = v.expires != 0 && !v.tombstone;
+std::uint8_t FlagsOf(const VersionedValue& v) {
+  const bool ends = v.expires_at_ms != 0 && !v.tombstone;
   return std::uint8_t((v.tombstone ? kTombstone : 0) |
                       (v.dots.empty() ? 0 : kDots) | (ends ? kHasExpiry : 0));
 }
 
-void Put(const Versioned& v, Writer& w) {
+void Put(const VersionedValue& v, Writer& w) {
   w.Varint(v.version.time);
   w.Id(v.version.node);
   w.Id(v.version.op);
@@ -25,19 +25,19 @@ void Put(const Versioned& v, Writer& w) {
   w.U8(flags);
   w.Bytes(v.value);
   if (!v.dots.empty()) w.Bytes(v.dots);
-  if ((flags & kHasExpiry) != 0) w.Varint(std::uint64_t(v.expires));
+  if ((flags & kHasExpiry) != 0) w.Varint(std::uint64_t(v.expires_at_ms));
 }
 
-Versioned GetVersioned(Reader& r) {
-  Versioned v;
+VersionedValue GetVersioned(Reader& r) {
+  VersionedValue v;
   v.version.time = r.Varint();
-  v.version.node = r.As<NodeId>();
-  v.version.op = r.As<OpId>();
+  v.version.node = r.ReadId<NodeId>();
+  v.version.op = r.ReadId<OpId>();
   const std::uint8_t flags = r.U8();
   v.tombstone = (flags & kTombstone) != 0;
   v.value = r.String();
   if ((flags & kDots) != 0) v.dots = r.String();
-  if ((flags & kHasExpiry) != 0) v.expires = std::int64_t(r.Varint());
+  if ((flags & kHasExpiry) != 0) v.expires_at_ms = std::int64_t(r.Varint());
   if (flags != FlagsOf(v)) r.Fail();
   return v;
 }
@@ -76,8 +76,8 @@ struct Encoder {
   }
   void operator()(const ReadReply& m) const {
     w.Varint(m.id);
-    w.Bool(m.held.has_value());
-    if (m.held) Put(*m.held, w);
+    w.Bool(m.stored_value.has_value());
+    if (m.stored_value) Put(*m.stored_value, w);
   }
   void operator()(const TreeOffer& m) const {
     w.Varint(m.id);
@@ -92,13 +92,13 @@ struct Encoder {
   void operator()(const Items& m) const { Put(m.items, w); }
   void operator()(const RebuildRequest& m) const {
     w.U64(m.rebuild_id);
-    w.Bytes(m.from);
+    w.Bytes(m.start_key);
   }
   void operator()(const RebuildReply& m) const {
     w.U64(m.rebuild_id);
     Put(m.items, w);
     w.Bool(m.more);
-    if (m.old_copy) w.Bool(true);
+    if (m.from_old_copy) w.Bool(true);
   }
 };
 
@@ -117,7 +117,7 @@ struct Decoder {
   }
   void operator()(ReadReply& m) const {
     m.id = r.Varint();
-    if (r.Bool()) m.held = GetVersioned(r);
+    if (r.Bool()) m.stored_value = GetVersioned(r);
   }
   void operator()(TreeOffer& m) const {
     m.id = r.Varint();
@@ -136,15 +136,15 @@ struct Decoder {
   void operator()(Items& m) const { m.items = GetItems(r); }
   void operator()(RebuildRequest& m) const {
     m.rebuild_id = r.U64();
-    m.from = r.String();
+    m.start_key = r.String();
   }
   void operator()(RebuildReply& m) const {
     m.rebuild_id = r.U64();
     m.items = GetItems(r);
     m.more = r.Bool();
     if (r.remaining() == 0) return;
-    m.old_copy = r.Bool();
-    if (!m.old_copy) r.Fail();  // false is never encoded
+    m.from_old_copy = r.Bool();
+    if (!m.from_old_copy) r.Fail();  // false is never encoded
   }
 };
 

@@ -16,7 +16,7 @@
 
 namespace wringer::replication::quorum {
 
-using Item = std::pair<std::string, Versioned>;
+using Item = std::pair<std::string, VersionedValue>;
 
 // Asks an owner to store this version, unless it holds a greater one. Also used
 // for hints and anti-entropy. The owner answers with a WriteAck once the
@@ -24,7 +24,7 @@ using Item = std::pair<std::string, Versioned>;
 struct WriteRequest {
   std::uint64_t id = 0;
   std::string key;
-  Versioned value;
+  VersionedValue value;
 };
 struct WriteAck {
   std::uint64_t id = 0;
@@ -36,7 +36,7 @@ struct ReadRequest {
 };
 struct ReadReply {
   std::uint64_t id = 0;
-  std::optional<Versioned> held;
+  std::optional<VersionedValue> stored_value;
 };
 
 // Anti-entropy: the keys that both nodes own are divided into sets. A "leaf" is
@@ -59,13 +59,13 @@ struct Items {
 // by page.
 struct RebuildRequest {
   std::uint64_t rebuild_id = 0;  // identifies one rebuild
-  std::string from;
+  std::string start_key;
 };
 struct RebuildReply {
   std::uint64_t rebuild_id = 0;
   std::vector<Item> items;
   bool more = false;
-  bool old_copy = false;  // the sender's disk is an old copy
+  bool from_old_copy = false;  // the sender's disk is an old copy
 };
 
 using Message =

@@ -19,22 +19,22 @@ Capabilities QuorumCapabilities(const ReplicationOptions& options) {
   const QuorumOptions& q = options.quorum;
   c.operations = {OpKind::kGet, OpKind::kPut, OpKind::kDelete,
                   OpKind::kRegisterSession};
-  if (q.versions == VersionScheme::kMerge) {
+  if (q.versions == VersionScheme::kMergeCrdts) {
     c.operations.push_back(OpKind::kBatch);
   }
   c.write_levels = {WriteLevelKind::kOs};
-  c.default_write = {WriteLevelKind::kOs, 0};
+  c.default_write_level = {WriteLevelKind::kOs, 0};
   if (options.durable_level == WriteLevelKind::kLocal) {
     c.write_levels = {WriteLevelKind::kLocal, WriteLevelKind::kCopies,
                       WriteLevelKind::kQuorum, WriteLevelKind::kAll};
     if (q.hints) c.write_levels.push_back(WriteLevelKind::kAny);
-    c.default_write = {WriteLevelKind::kQuorum, 0};
+    c.default_write_level = {WriteLevelKind::kQuorum, 0};
   }
   c.read_levels = {ReadLevelKind::kLocal, ReadLevelKind::kQuorum};
-  c.default_read = {ReadLevelKind::kQuorum, 0};
+  c.default_read_level = {ReadLevelKind::kQuorum, 0};
   if (q.versions == VersionScheme::kAbd && q.r + q.w > q.n) {
     c.read_levels.push_back(ReadLevelKind::kStrong);
-    c.default_read = {ReadLevelKind::kStrong, 0};
+    c.default_read_level = {ReadLevelKind::kStrong, 0};
   }
   c.has_log = false;
   c.has_leader = false;
@@ -48,7 +48,7 @@ QuorumReplicator::QuorumReplicator(const ReplicationOptions& options)
       capabilities_(QuorumCapabilities(options)),
       ring_(options.members,
             std::min<std::size_t>(options.quorum.n, options.members.size())),
-      stream_(options.random_key, Purpose("quorum.anti_entropy")) {
+      stream_(options.random_key, PurposeId("quorum.anti_entropy")) {
   status_.voters = options_.members;
 }
 
@@ -62,15 +62,16 @@ void QuorumReplicator::Step(const Input& input, Ready& ready) {
     void operator()(const Receive& in) const { self.OnReceive(in, ready); }
     void operator()(const Timer& in) const { self.OnTimer(in, ready); }
     void operator()(const Durable& in) const {
-      auto it = self.bounds_.begin();
-      while (it != self.bounds_.end() && it->first <= in.meta) {
-        self.durable_bound_ = std::max(self.durable_bound_, it->second);
-        it = self.bounds_.erase(it);
+      auto it = self.pending_clock_bounds_.begin();
+      while (it != self.pending_clock_bounds_.end() && it->first <= in.meta) {
+        self.durable_clock_bound_ =
+            std::max(self.durable_clock_bound_, it->second);
+        it = self.pending_clock_bounds_.erase(it);
       }
       self.WakeClockWaiters(ready);
     }
-    void operator()(const LogFailed&) const { self.latched_ = true; }
-    void operator()(const Merged& in) const { self.OnMerged(in, ready); }
+    void operator()(const LogFailed&) const { self.log_failed_ = true; }
+    void operator()(const MergeDone& in) const { self.OnMerged(in, ready); }
     void operator()(const StoreReadDone& in) const {
       self.OnStoreRead(in, ready);
     }
@@ -84,7 +85,7 @@ void QuorumReplicator::Step(const Input& input, Ready& ready) {
       self.Refuse(in.ticket, Outcome::kUnsupported, ready);
     }
     // Inputs for models with a log.
-    void operator()(const Fetched&) const {}
+    void operator()(const EntriesFetched&) const {}
     void operator()(const Applied&) const {}
     void operator()(const ReadDone&) const {}
     void operator()(const ConfigChanged&) const {}
@@ -106,43 +107,43 @@ void QuorumReplicator::OnStart(const Start& start, Ready& ready) {
     // The meta cell has a checksum, so invalid bytes here are a bug of this
     // code.
     Reader r(start.meta.bytes);
-    bound_ = r.U64();
+    clock_bound_ = r.U64();
     const std::uint64_t rebuild_id = r.U64();
     WR_CHECK(r.done());
     // Versions up to the stored bound may have been used before the restart,
     // so continue above it (rule 3 in quorum_replicator.h).
-    last_time_ = bound_;
-    durable_bound_ = bound_;
+    last_timestamp_ = clock_bound_;
+    durable_clock_bound_ = clock_bound_;
     if (rebuild_id != 0) rebuild_.emplace().rebuild_id = rebuild_id;
   }
-  if (start.log.blank && !options_.bootstrap && !rebuilding()) {
+  if (start.log.promises_unknown && !options_.bootstrap && !rebuilding()) {
     WR_MARK(kQuorumForgot);
     const std::uint64_t life = start.entropy | 1;
-    const bool old_copy = start.newest > 0 && life != 1;
+    const bool old_copy = start.newest_version_time > 0 && life != 1;
     rebuild_.emplace().rebuild_id = old_copy ? life - 1 : life;
   }
   // Versions in the store may come from clocks that were ahead of this one;
   // new versions must be greater than those as well.
-  Observe({start.newest, NodeId{}, OpId{}});
+  AdvanceClockTo({start.newest_version_time, NodeId{}, OpId{}});
   ExtendBound(ready);
   if (quorum_options_.hints) {
     for (NodeId node : options_.members) {
-      if (node != options_.self) hint_owners_[node] = {};
+      if (node != options_.self) hint_scans_[node] = {};
     }
-    Arm(kHints, quorum_options_.hint_replay, ready);
+    ArmTimer(kHints, quorum_options_.hint_replay, ready);
   }
   if (quorum_options_.anti_entropy > 0) {
-    Arm(kAntiEntropy,
-        stream_.Between(quorum_options_.anti_entropy / 2,
-                        quorum_options_.anti_entropy),
-        ready);
+    ArmTimer(kAntiEntropy,
+             stream_.Between(quorum_options_.anti_entropy / 2,
+                             quorum_options_.anti_entropy),
+             ready);
   }
   if (rebuilding()) {
     status_.lost_data = true;
     // Put the incarnation into the ids of the requests, so that answers to
     // requests from before the restart are ignored.
     rebuild_->rounds = std::uint64_t{start.incarnation.value()} << 32;
-    rebuild_->repeat_at =
+    rebuild_->second_pass_at =
         now_.monotonic + AckValidityPeriod() + AckValidityPeriod() / 4;
     AskForRebuild(ready);
   }
@@ -150,7 +151,7 @@ void QuorumReplicator::OnStart(const Start& start, Ready& ready) {
 
 void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
   Message message;
-  if (latched_ || !Decode(receive.body, &message).ok()) return;
+  if (log_failed_ || !Decode(receive.body, &message).ok()) return;
   const auto& members = options_.members;
   const bool member =
       std::binary_search(members.begin(), members.end(), receive.from);
@@ -167,7 +168,7 @@ void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
       if (self.hint_writes_.contains(m.id)) {
         return self.OnHintAcknowledged(m.id, ready);
       }
-      self.OnStored(m.id, from, ready);
+      self.OnOwnerStored(m.id, from, ready);
     }
     void operator()(ReadRequest& m) const {
       self.OnReadRequest(from, m, ready);
@@ -189,7 +190,7 @@ void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
 }
 
 void QuorumReplicator::OnTimer(const Timer& timer, Ready& ready) {
-  if (latched_) return;
+  if (log_failed_) return;
   switch (static_cast<TimerId>(timer.id)) {
     case kDeadline:
       deadline_armed_ = false;
@@ -197,14 +198,14 @@ void QuorumReplicator::OnTimer(const Timer& timer, Ready& ready) {
       break;
     case kHints:
       ReplayHints(ready);
-      Arm(kHints, quorum_options_.hint_replay, ready);
+      ArmTimer(kHints, quorum_options_.hint_replay, ready);
       break;
     case kAntiEntropy:
       if (!rebuilding()) StartExchange(ready);
-      Arm(kAntiEntropy,
-          stream_.Between(quorum_options_.anti_entropy / 2,
-                          quorum_options_.anti_entropy),
-          ready);
+      ArmTimer(kAntiEntropy,
+               stream_.Between(quorum_options_.anti_entropy / 2,
+                               quorum_options_.anti_entropy),
+               ready);
       break;
     case kRebuild:
       if (rebuilding()) AskForRebuild(ready);
@@ -212,30 +213,30 @@ void QuorumReplicator::OnTimer(const Timer& timer, Ready& ready) {
   }
 }
 
-void QuorumReplicator::OnMerged(const Merged& merged, Ready& ready) {
-  const auto it = work_.find(merged.op);
-  if (it == work_.end()) return;
+void QuorumReplicator::OnMerged(const MergeDone& merged, Ready& ready) {
+  const auto it = pending_store_work_.find(merged.op);
+  if (it == pending_store_work_.end()) return;
   const StoreWork work = it->second;
-  work_.erase(it);
-  if (merged.ok) Observe(merged.winner);
+  pending_store_work_.erase(it);
+  if (merged.ok) AdvanceClockTo(merged.winner);
   switch (work.kind) {
     case StoreWork::Kind::kOwnWrite:
-      if (merged.ok) OnStored(work.id, options_.self, ready);
+      if (merged.ok) OnOwnerStored(work.id, options_.self, ready);
       break;
     case StoreWork::Kind::kHint:
       if (!merged.ok) break;
-      hint_owners_[work.peer].incomplete = true;
-      hint_owners_[work.peer].unchanged_since.reset();
-      OnHinted(work.id, work.peer, ready);
+      hint_scans_[work.peer].may_miss_hints = true;
+      hint_scans_[work.peer].unchanged_since.reset();
+      OnHintStored(work.id, work.peer, ready);
       break;
     case StoreWork::Kind::kHintRemoval:
       if (merged.ok) OnHintRemoved(work.peer, merged.op, ready);
       break;
     case StoreWork::Kind::kRebuildItem:
       if (rebuilding()) {
-        --rebuild_->merging;
+        --rebuild_->pending_merges;
         rebuild_->must_repeat |= !merged.ok;
-        MaybeRebuilt(ready);
+        MaybeFinishRebuild(ready);
       }
       break;
     default:
@@ -247,15 +248,15 @@ void QuorumReplicator::OnMerged(const Merged& merged, Ready& ready) {
 }
 
 void QuorumReplicator::OnStoreRead(const StoreReadDone& done, Ready& ready) {
-  const auto it = work_.find(done.op);
-  if (it == work_.end()) return;
+  const auto it = pending_store_work_.find(done.op);
+  if (it == pending_store_work_.end()) return;
   const StoreWork work = it->second;
-  work_.erase(it);
+  pending_store_work_.erase(it);
   if (!done.ok) {
-    ++status_.overdue;
+    ++status_.overdue_work_count;
     return;
   }
-  const ReadReply reply{work.id, done.held};
+  const ReadReply reply{work.id, done.stored_value};
   if (work.kind == StoreWork::Kind::kOwnRead) {
     OnReadReply(options_.self, reply, ready);
   } else {
@@ -264,22 +265,22 @@ void QuorumReplicator::OnStoreRead(const StoreReadDone& done, Ready& ready) {
 }
 
 void QuorumReplicator::OnStoreScan(const StoreScanDone& done, Ready& ready) {
-  const auto it = work_.find(done.op);
-  if (it == work_.end()) return;
+  const auto it = pending_store_work_.find(done.op);
+  if (it == pending_store_work_.end()) return;
   const StoreWork work = it->second;
-  work_.erase(it);
+  pending_store_work_.erase(it);
   switch (work.kind) {
     case StoreWork::Kind::kHintScan:
       OnHintScan(work.peer, done, ready);
       break;
     case StoreWork::Kind::kTreeScan:
-      if (done.ok) ScanTree(work, done, ready);
+      if (done.ok) OnTreeScanPage(work, done, ready);
       break;
     case StoreWork::Kind::kDiffScan:
-      if (done.ok) ScanDiff(work, done, ready);
+      if (done.ok) OnDiffScanPage(work, done, ready);
       break;
     case StoreWork::Kind::kRebuildScan:
-      rebuild_scans_.erase(work.peer);
+      rebuild_scan_peers_.erase(work.peer);
       if (!done.ok) break;
       Send(work.peer,
            RebuildReply{work.id, done.items, done.more, has_old_copy()}, {},
@@ -300,26 +301,26 @@ void QuorumReplicator::Send(NodeId to, const Message& message, Promise promise,
   Encode(message, &send.body);
 }
 
-StoreOp QuorumReplicator::MergeItem(StoreWork work, std::string key,
-                                    Versioned value, Ready& ready) {
+StoreOpId QuorumReplicator::MergeItem(StoreWork work, std::string key,
+                                      VersionedValue value, Ready& ready) {
   Merge& merge = ready.merges.emplace_back();
-  merge.op = StoreOp(++next_store_op_);
+  merge.op = StoreOpId(++next_store_op_);
   merge.key = std::move(key);
   merge.value = std::move(value);
-  work_[merge.op] = work;
+  pending_store_work_[merge.op] = work;
   return merge.op;
 }
 
-StoreOp QuorumReplicator::Scan(StoreWork work, StoreSpace space,
-                               std::string from, Ready& ready) {
+StoreOpId QuorumReplicator::Scan(StoreWork work, StoreSpace space,
+                                 std::string from, Ready& ready) {
   constexpr std::size_t kPage = 128;
   StoreScan& scan = ready.store_scans.emplace_back();
-  scan.op = StoreOp(++next_store_op_);
+  scan.op = StoreOpId(++next_store_op_);
   scan.space = space;
   if (space == StoreSpace::kHint) scan.owner = work.peer;
-  scan.from = std::move(from);
+  scan.start_key = std::move(from);
   scan.limit = kPage;
-  work_[scan.op] = work;
+  pending_store_work_[scan.op] = work;
   return scan.op;
 }
 

@@ -69,30 +69,31 @@ Capabilities QuorumCapabilities(const ReplicationOptions& options);
 struct Rebuild {
   // An even number if this disk is an old copy, otherwise an odd one.
   std::uint64_t rebuild_id = 0;
-  bool needs_all = false;              // a peer with an old copy answered
-  std::map<NodeId, std::string> next;  // next key to ask for, by member
-  std::set<NodeId> complete;
+  bool needs_all_peers = false;  // a peer with an old copy answered
+  // Next key to ask for, by member.
+  std::map<NodeId, std::string> next_key_by_peer;
+  std::set<NodeId> finished_peers;
   // Members that have asked this node for data.
-  std::set<NodeId> also_rebuilding;
-  std::uint64_t merging = 0;
+  std::set<NodeId> rebuilding_peers;
+  std::uint64_t pending_merges = 0;
   // True if an item could not be stored because the disk was full. The rebuild
   // must then be repeated.
   bool must_repeat = false;
   // Members that have answered, and so no longer count this node's lost copies.
-  std::set<NodeId> informed;
+  std::set<NodeId> informed_peers;
   // When the other members no longer count them either (rule 7). Empty once the
   // second pass has begun.
-  std::optional<Nanos> repeat_at;
+  std::optional<Nanos> second_pass_at;
   // True once all data was read. From then on, other nodes may rebuild from
   // this one. Otherwise two nodes could wait for each other forever.
-  bool copied = false;
+  bool all_data_copied = false;
   std::uint64_t rounds = 0;
   // Identifies the current attempt in requests and answers.
   std::uint64_t attempt_id() const { return rebuild_id + rounds; }
   void StartNextRound() {
     ++rounds;
-    next.clear();
-    complete.clear();
+    next_key_by_peer.clear();
+    finished_peers.clear();
   }
 };
 
@@ -108,39 +109,41 @@ class QuorumReplicator : public Replicator {
   // An operation of a client that this node coordinates.
   struct Operation {
     enum class Phase : std::uint8_t {
-      kClock,       // waits for the clock's bound to be durable
-      kReadPhase,   // reads from owners
-      kWritePhase,  // writes to owners
-      kDone,        // answered; late responses are only used for repair
+      kAwaitClockBound,  // waits for the clock's bound to be durable
+      kReadPhase,        // reads from owners
+      kWritePhase,       // writes to owners
+      kDone,             // answered; late responses are only used for repair
     };
     Ticket ticket;
     Phase phase = Phase::kReadPhase;
-    bool read = false;
+    bool is_read = false;
     wire::ReadLevel read_level;
     wire::WriteLevel write_level;
     wire::Command command;
     std::vector<NodeId> owners;
     // The responses in phase kReadPhase.
-    std::map<NodeId, std::optional<Versioned>> replies;
-    std::optional<Versioned> held;  // dotted.h: the value before a write
-    bool reads_own = false;         // this node reads its own store too
-    std::optional<txn::Op> change;  // change to a counter or a set
-    txn::OpResult result;           // result of `change`
-    Versioned value;                // the value to store, or to return
+    std::map<NodeId, std::optional<VersionedValue>> replies;
+    // dotted.h: the value before a write.
+    std::optional<VersionedValue> previous_value;
+    bool reads_local_store = false;  // this node reads its own store too
+    std::optional<txn::Op> change;   // change to a counter or a set
+    txn::OpResult result;            // result of `change`
+    VersionedValue value;            // the value to store, or to return
     bool found = false;
-    std::set<NodeId> stored;        // owners that hold `value` durably
-    std::set<NodeId> hinted;        // owners for whom a durable hint is kept
-    std::set<NodeId> hint_pending;  // owners whose hint is being written
-    std::set<NodeId> wiped;         // owners whose copy may be lost (rule 7)
-    std::size_t required = 0;  // number of responses that this phase waits for
-    Nanos deadline = 0;        // on the node's monotonic clock
-    Nanos asked_at = 0;        // when the current phase began
-    Nanos counts_until = 0;    // no copies count after this time (rule 7)
+    std::set<NodeId> acked_owners;   // owners that hold `value` durably
+    std::set<NodeId> hinted_owners;  // owners for whom a durable hint is kept
+    std::set<NodeId> hint_pending;   // owners whose hint is being written
+    std::set<NodeId> wiped_owners;   // owners whose copy may be lost (rule 7)
+    // Number of responses that this phase waits for.
+    std::size_t required_responses = 0;
+    Nanos deadline = 0;          // on the node's monotonic clock
+    Nanos phase_began_at = 0;    // when the current phase began
+    Nanos acks_valid_until = 0;  // no copies count after this time (rule 7)
   };
   // A key with writes in progress at this node. The local store may not have
   // the newest value yet. Only used if keeps_dots(): see rule 8.
   struct KeyInFlight {
-    std::optional<Versioned> newest;
+    std::optional<VersionedValue> newest;
     std::size_t operations = 0;
   };
   // The purpose of a storage operation that the driver carries out.
@@ -165,30 +168,34 @@ class QuorumReplicator : public Replicator {
   };
   // One anti-entropy exchange, as initiator or as responder. Both nodes compute
   // a checksum ("leaf") for each set of keys, and compare them (merkle.h).
-  struct Exchange {
+  struct AntiEntropyExchange {
     NodeId peer;
     std::uint64_t id = 0;  // number given by the initiator
     bool initiator = false;
-    bool scanned = false;  // this node's tree is complete
+    bool tree_complete = false;  // this node's tree is complete
     // Responder: the leaves offered by the initiator.
     std::vector<std::uint64_t> peer_leaves;
     MerkleTree tree;
-    std::set<std::uint32_t> leaves;  // the leaves that differ
+    std::set<std::uint32_t> differing_leaves;  // the leaves that differ
     Nanos started_at = 0;
     Nanos active_at = 0;  // when it started, or last read a page to send
     // Flow control: see anti_entropy.cc.
-    std::size_t unconfirmed = 0;  // bytes sent since the last confirmation
-    std::optional<std::uint64_t> awaited;  // id of the awaited WriteAck
-    std::string next;                      // key to continue at after the ack
-    bool confirmed = false;                // the peer has confirmed some data
+    std::size_t unconfirmed_bytes =
+        0;  // bytes sent since the last confirmation
+    std::optional<std::uint64_t> awaited_ack_id;  // id of the awaited WriteAck
+    std::string resume_key;           // key to continue at after the ack
+    bool any_data_confirmed = false;  // the peer has confirmed some data
   };
   // The scan of the hints for one owner. It reads one page at a time.
   struct HintScan {
-    StoreOp op;               // 0: none is running
-    bool incomplete = false;  // there may be hints that the scan does not show
-    std::string next;  // where the next page begins; empty: there is none
-    bool from_start = false;  // the first page is due again, before `next`
-    StoreOp last_removal;
+    StoreOpId op;  // 0: none is running
+    // There may be hints that the scan does not show.
+    bool may_miss_hints = false;
+    // Where the next page begins; empty: there is none.
+    std::string next_page_key;
+    // The first page is due again, before `next`.
+    bool needs_first_page = false;
+    StoreOpId last_removal;
     // When the first page was read after the newest hint was stored. All hints
     // are at least that old, also those of later pages.
     std::optional<Nanos> unchanged_since;
@@ -206,7 +213,7 @@ class QuorumReplicator : public Replicator {
   void OnStart(const Start& start, Ready& ready);
   void OnReceive(const Receive& receive, Ready& ready);
   void OnTimer(const Timer& timer, Ready& ready);
-  void OnMerged(const Merged& merged, Ready& ready);
+  void OnMerged(const MergeDone& merged, Ready& ready);
   void ReadStore(const StoreWork& work, const std::string& key, Ready& ready);
   void OnStoreRead(const StoreReadDone& done, Ready& ready);
   void OnStoreScan(const StoreScanDone& done, Ready& ready);
@@ -215,7 +222,7 @@ class QuorumReplicator : public Replicator {
   void OnSubmit(const Submit& submit, Ready& ready);
   bool Supported(const Submit& submit) const;
   std::size_t RequiredAcks(const wire::WriteLevel& level) const;
-  std::size_t ReadsBeforeWrite(const Operation& op) const;
+  std::size_t ReadQuorumForWrite(const Operation& op) const;
   void StartReadPhase(std::uint64_t id, std::size_t required, Ready& ready);
   void StartWritePhase(std::uint64_t id, std::size_t required, Ready& ready);
   void OnReadReply(NodeId from, const ReadReply& reply, Ready& ready);
@@ -225,13 +232,13 @@ class QuorumReplicator : public Replicator {
   // cannot be applied to the current value.
   bool BuildDottedValue(Operation& op);
   // True if `held`, an owner's copy, is missing or lacks an update of `value`.
-  bool IsStale(const std::optional<Versioned>& held,
-               const Versioned& value) const;
+  bool IsStale(const std::optional<VersionedValue>& held,
+               const VersionedValue& value) const;
   void RepairStale(const Operation& op, Ready& ready);
-  void OnStored(std::uint64_t id, NodeId owner, Ready& ready);
-  void OnHinted(std::uint64_t id, NodeId owner, Ready& ready);
+  void OnOwnerStored(std::uint64_t id, NodeId owner, Ready& ready);
+  void OnHintStored(std::uint64_t id, NodeId owner, Ready& ready);
   // Running operations no longer count copies on `owner`, which lost its disk.
-  void DiscountCopies(NodeId owner);
+  void InvalidateAcksFrom(NodeId owner);
   bool CountsHints(const Operation& op) const;
   bool HasWriteQuorum(const Operation& op) const;
   void Respond(std::uint64_t id, Ready& ready);
@@ -242,8 +249,8 @@ class QuorumReplicator : public Replicator {
   // clock.cc: the hybrid logical clock.
   // The time for the next version, or 0 if the durable bound must be raised
   // first.
-  std::uint64_t NextTime(Ready& ready);
-  void Observe(const Version& version);
+  std::uint64_t NextTimestamp(Ready& ready);
+  void AdvanceClockTo(const Version& version);
   void ExtendBound(Ready& ready);
   void WakeClockWaiters(Ready& ready);
 
@@ -252,8 +259,9 @@ class QuorumReplicator : public Replicator {
   void OnReadRequest(NodeId from, const ReadRequest& request, Ready& ready);
   void ReplayHints(Ready& ready);
   void OnHintScan(NodeId owner, const StoreScanDone& done, Ready& ready);
-  bool DropIfOld(NodeId owner, const Item& item, Nanos since, Ready& ready);
-  void OnHintRemoved(NodeId owner, StoreOp removal, Ready& ready);
+  bool DropHintIfExpired(NodeId owner, const Item& item, Nanos since,
+                         Ready& ready);
+  void OnHintRemoved(NodeId owner, StoreOpId removal, Ready& ready);
   bool AwaitsHintAck(NodeId owner) const;
   bool AcceptsHints(NodeId owner) const;
   void OnHintAcknowledged(std::uint64_t id, Ready& ready);
@@ -262,7 +270,7 @@ class QuorumReplicator : public Replicator {
   void OnRebuildRequest(NodeId from, const RebuildRequest& request,
                         Ready& ready);
   void OnRebuildReply(NodeId from, RebuildReply reply, Ready& ready);
-  void MaybeRebuilt(Ready& ready);
+  void MaybeFinishRebuild(Ready& ready);
   bool HasCopiedEnough() const;
   bool MayStartSecondPass() const;
 
@@ -273,17 +281,20 @@ class QuorumReplicator : public Replicator {
   void OnTreeOffer(NodeId from, TreeOffer offer, Ready& ready);
   void OnTreeDiff(NodeId from, const TreeDiff& diff, Ready& ready);
   void OnItems(Items items, Ready& ready);
-  void ScanTree(const StoreWork& work, const StoreScanDone& done, Ready& ready);
-  void ScanDiff(const StoreWork& work, const StoreScanDone& done, Ready& ready);
+  void OnTreeScanPage(const StoreWork& work, const StoreScanDone& done,
+                      Ready& ready);
+  void OnDiffScanPage(const StoreWork& work, const StoreScanDone& done,
+                      Ready& ready);
   // Sends `items`, and asks the peer to confirm them.
-  void SendAndWait(Exchange& exchange, Items items, Ready& ready);
+  void SendItemsAndRequestAck(AntiEntropyExchange& exchange, Items items,
+                              Ready& ready);
   // Continues the exchange that waits for this WriteAck. False if none does.
   bool OnItemsStored(NodeId from, std::uint64_t id, Ready& ready);
   bool IsTransferringTo(NodeId peer) const;
   // Requests the page after `done`.
   void NextPage(const StoreWork& work, const StoreScanDone& done, Ready& ready);
-  void OnTreeBuilt(Exchange& exchange, Ready& ready);
-  Exchange* FindExchange(NodeId peer, std::uint64_t id);
+  void OnTreeBuilt(AntiEntropyExchange& exchange, Ready& ready);
+  AntiEntropyExchange* FindExchange(NodeId peer, std::uint64_t id);
   void EndExchange(NodeId peer, std::uint64_t id);
   // True for a tombstone that is older than `gc_grace` and has no concurrent
   // values. Always false with ABD, or if `gc_grace` is 0.
@@ -292,32 +303,33 @@ class QuorumReplicator : public Replicator {
   bool CollectTombstone(const Item& item, Ready& ready);
   // Replaces an expired value by a tombstone. False if it has not expired.
   bool TombstoneIfExpired(const Item& item, Ready& ready);
-  bool HasExpired(const Versioned& value) const {
-    return value.expires != 0 && value.expires <= now_.wall / kMillisecond;
+  bool HasExpired(const VersionedValue& value) const {
+    return value.expires_at_ms != 0 &&
+           value.expires_at_ms <= now_.wall / kMillisecond;
   }
 
   // Helpers.
   void Send(NodeId to, const Message& message, Promise promise, Ready& ready);
-  StoreOp MergeItem(StoreWork work, std::string key, Versioned value,
-                    Ready& ready);
-  StoreOp Scan(StoreWork work, StoreSpace space, std::string from,
-               Ready& ready);
+  StoreOpId MergeItem(StoreWork work, std::string key, VersionedValue value,
+                      Ready& ready);
+  StoreOpId Scan(StoreWork work, StoreSpace space, std::string from,
+                 Ready& ready);
   // Call when an owner responds to an operation that no longer exists.
   void OnLateResponse(std::uint64_t id);
   void Refuse(Ticket ticket, wire::Outcome outcome, Ready& ready) const;
   bool abd() const { return options_.quorum.versions == VersionScheme::kAbd; }
   bool keeps_dots() const {
-    return quorum_options_.versions == VersionScheme::kKeep ||
-           quorum_options_.versions == VersionScheme::kMerge;
+    return quorum_options_.versions == VersionScheme::kKeepSiblings ||
+           quorum_options_.versions == VersionScheme::kMergeCrdts;
   }
   // True if a response of this owner counts toward `w` and `r`.
-  bool InScope(NodeId owner) const;
+  bool CountsTowardQuorum(NodeId owner) const;
   // How long an operation counts copies. Hints may extend its deadline once.
   Nanos AckValidityPeriod() const {
     return 2 * quorum_options_.request_timeout;
   }
   bool rebuilding() const { return rebuild_.has_value(); }
-  bool lacks_data() const { return rebuilding() && !rebuild_->copied; }
+  bool lacks_data() const { return rebuilding() && !rebuild_->all_data_copied; }
   bool has_old_copy() const {
     return lacks_data() && rebuild_->rebuild_id % 2 == 0;
   }
@@ -326,36 +338,36 @@ class QuorumReplicator : public Replicator {
   const QuorumOptions& quorum_options_;
   const Capabilities capabilities_;
   Status status_;
-  Now now_;
+  ClockReadings now_;
   Ring ring_;
   RandomStream stream_;
-  bool latched_ = false;
+  bool log_failed_ = false;
 
   // Clock.
-  std::uint64_t last_time_ = 0;
+  std::uint64_t last_timestamp_ = 0;
   // Upper bound of the clock. It was written to the meta cell, but may not be
   // durable yet.
-  std::uint64_t bound_ = 0;
-  std::uint64_t durable_bound_ = 0;  // versions up to here may be issued
+  std::uint64_t clock_bound_ = 0;
+  std::uint64_t durable_clock_bound_ = 0;  // versions up to here may be issued
   MetaVersion meta_version_;
   // Bounds that are being written.
-  std::map<MetaVersion, std::uint64_t> bounds_;
-  std::deque<std::uint64_t> clock_waiters_;  // operations in kClock
+  std::map<MetaVersion, std::uint64_t> pending_clock_bounds_;
+  std::deque<std::uint64_t> clock_waiters_;  // operations in kAwaitClockBound
 
   std::uint64_t next_id_ = 0;
   std::map<std::uint64_t, Operation> operations_;
   std::map<std::string, KeyInFlight> keys_in_flight_;
   std::set<std::pair<Nanos, std::uint64_t>> deadlines_;  // of all operations
   // The latest operations that timed out, with the time of their last request.
-  std::map<std::uint64_t, Nanos> timed_out_;
+  std::map<std::uint64_t, Nanos> timed_out_ops_;
   std::uint64_t next_store_op_ = 0;
-  std::map<StoreOp, StoreWork> work_;
+  std::map<StoreOpId, StoreWork> pending_store_work_;
   // Hints that were sent to their owner, by the id of the WriteRequest.
   struct HintWrite {
     NodeId owner;
     Item item;
     Nanos sent_at = 0;
-    bool awaited = true;  // false: its acknowledgement is overdue
+    bool awaits_ack = true;  // false: its acknowledgement is overdue
   };
   std::map<std::uint64_t, HintWrite> hint_writes_;
   // When the age of this version of a hint began, by owner and key.
@@ -363,14 +375,14 @@ class QuorumReplicator : public Replicator {
     Version version;
     Nanos since = 0;
   };
-  std::map<std::pair<NodeId, std::string>, HintAge> hints_tried_;
+  std::map<std::pair<NodeId, std::string>, HintAge> hint_ages_;
   // The owners for whom this node may hold hints.
-  std::map<NodeId, HintScan> hint_owners_;
-  std::deque<Exchange> exchanges_;
-  Nanos scan_time_ = 0;  // duration of the last scan for an exchange
+  std::map<NodeId, HintScan> hint_scans_;
+  std::deque<AntiEntropyExchange> exchanges_;
+  Nanos last_scan_duration_ = 0;  // duration of the last scan for an exchange
   // Peers left in this anti-entropy cycle, taken from the back.
   std::vector<NodeId> remaining_peers_;
-  std::set<NodeId> rebuild_scans_;  // peers whose rebuild scan runs here
+  std::set<NodeId> rebuild_scan_peers_;  // peers whose rebuild scan runs here
   std::optional<Rebuild> rebuild_;
   bool deadline_armed_ = false;
 };

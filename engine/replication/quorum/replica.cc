@@ -12,9 +12,9 @@ namespace wringer::replication::quorum {
 
 void QuorumReplicator::OnWriteRequest(NodeId from, WriteRequest request,
                                       Ready& ready) {
-  Observe(request.value.version);
+  AdvanceClockTo(request.value.version);
   const std::uint64_t id = request.id;
-  const StoreOp merge =
+  const StoreOpId merge =
       MergeItem({StoreWork::Kind::kPeerWrite, from, id}, std::move(request.key),
                 std::move(request.value), ready);
   if (id == 0) return;
@@ -33,8 +33,8 @@ void QuorumReplicator::OnReadRequest(NodeId from, const ReadRequest& request,
 
 void QuorumReplicator::ReadStore(const StoreWork& work, const std::string& key,
                                  Ready& ready) {
-  const StoreOp read{++next_store_op_};
-  work_[read] = work;
+  const StoreOpId read{++next_store_op_};
+  pending_store_work_[read] = work;
   ready.store_reads.push_back(
       {read, key, now_.monotonic + quorum_options_.request_timeout});
 }
@@ -47,53 +47,54 @@ void QuorumReplicator::ReplayHints(Ready& ready) {
            kIntervals * quorum_options_.hint_replay;
   });
   for (auto& [id, write] : hint_writes_) {
-    write.awaited =
+    write.awaits_ack =
         now_.monotonic - write.sent_at < quorum_options_.hint_replay;
   }
-  for (auto& [owner, scan] : hint_owners_) {
-    if (AwaitsHintAck(owner) || scan.op != StoreOp()) continue;
+  for (auto& [owner, scan] : hint_scans_) {
+    if (AwaitsHintAck(owner) || scan.op != StoreOpId()) continue;
     scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
                    std::string(), ready);
-    scan.incomplete = false;
+    scan.may_miss_hints = false;
   }
 }
 
 bool QuorumReplicator::AwaitsHintAck(NodeId owner) const {
-  return std::any_of(hint_writes_.begin(), hint_writes_.end(),
-                     [&](const auto& item) {
-                       return item.second.awaited && item.second.owner == owner;
-                     });
+  return std::any_of(
+      hint_writes_.begin(), hint_writes_.end(), [&](const auto& item) {
+        return item.second.awaits_ack && item.second.owner == owner;
+      });
 }
 
 // Hints after the first page expire only when no new ones are stored. So they
 // would pile up for an owner that stays away. Anti-entropy has to update such
 // an owner anyway, because its oldest hints expire.
 bool QuorumReplicator::AcceptsHints(NodeId owner) const {
-  const auto it = hint_owners_.find(owner);
-  if (it == hint_owners_.end()) return true;
+  const auto it = hint_scans_.find(owner);
+  if (it == hint_scans_.end()) return true;
   const HintScan& scan = it->second;
-  return scan.next.empty() || !scan.silent_since ||
+  return scan.next_page_key.empty() || !scan.silent_since ||
          now_.monotonic - *scan.silent_since < quorum_options_.hint_ttl;
 }
 
 void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
                                   Ready& ready) {
-  HintScan& scan = hint_owners_.at(owner);
-  scan.op = StoreOp();
-  scan.next.clear();
-  scan.from_start = false;
+  HintScan& scan = hint_scans_.at(owner);
+  scan.op = StoreOpId();
+  scan.next_page_key.clear();
+  scan.needs_first_page = false;
   if (done.items.empty()) {
-    if (done.ok && !scan.incomplete) hint_owners_.erase(owner);
+    if (done.ok && !scan.may_miss_hints) hint_scans_.erase(owner);
     return;
   }
-  if (done.more) scan.next = done.items.back().first + '\0';
+  if (done.more) scan.next_page_key = done.items.back().first + '\0';
   if (!scan.silent_since) scan.silent_since = now_.monotonic;
   // The page may show a new hint whose merge has not been reported yet.
   const bool storing =
-      std::any_of(work_.begin(), work_.end(), [&](const auto& item) {
-        return item.second.kind == StoreWork::Kind::kHint &&
-               item.second.peer == owner;
-      });
+      std::any_of(pending_store_work_.begin(), pending_store_work_.end(),
+                  [&](const auto& item) {
+                    return item.second.kind == StoreWork::Kind::kHint &&
+                           item.second.peer == owner;
+                  });
   if (storing || !scan.unchanged_since) scan.unchanged_since = now_.monotonic;
   // Unacknowledged hints may still wait in a queue of the owner. Sending the
   // page again would make that queue grow for ever, so send a single hint.
@@ -101,7 +102,7 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
     return item.second.owner == owner;
   });
   for (const Item& item : done.items) {
-    if (DropIfOld(owner, item, *scan.unchanged_since, ready)) continue;
+    if (DropHintIfExpired(owner, item, *scan.unchanged_since, ready)) continue;
     if (probes && AwaitsHintAck(owner)) continue;
     const std::uint64_t id = ++next_id_;
     hint_writes_[id] = {owner, item, now_.monotonic};
@@ -114,37 +115,38 @@ void QuorumReplicator::OnHintScan(NodeId owner, const StoreScanDone& done,
 void QuorumReplicator::OnHintAcknowledged(std::uint64_t id, Ready& ready) {
   WR_MARK(kQuorumHintDelivered);
   const HintWrite write = std::move(hint_writes_.extract(id).mapped());
-  HintScan& scan = hint_owners_[write.owner];
+  HintScan& scan = hint_scans_[write.owner];
   scan.silent_since.reset();
   RemoveHint(write.owner, write.item, ready);
   const auto lost = std::erase_if(hint_writes_, [&](const auto& item) {
     return item.first < id && item.second.owner == write.owner &&
-           !item.second.awaited;
+           !item.second.awaits_ack;
   });
-  scan.from_start |= lost > 0;
+  scan.needs_first_page |= lost > 0;
 }
 
 // Reads the next page as soon as all hints of this page are gone.
-void QuorumReplicator::OnHintRemoved(NodeId owner, StoreOp removal,
+void QuorumReplicator::OnHintRemoved(NodeId owner, StoreOpId removal,
                                      Ready& ready) {
-  const auto it = hint_owners_.find(owner);
-  if (it == hint_owners_.end()) return;
+  const auto it = hint_scans_.find(owner);
+  if (it == hint_scans_.end()) return;
   HintScan& scan = it->second;
   if (removal != scan.last_removal) return;
-  if (scan.next.empty() && !scan.from_start) return;
-  if (AwaitsHintAck(owner) || scan.op != StoreOp()) return;
-  scan.op = Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
-                 scan.from_start ? std::string() : scan.next, ready);
-  scan.incomplete = true;
+  if (scan.next_page_key.empty() && !scan.needs_first_page) return;
+  if (AwaitsHintAck(owner) || scan.op != StoreOpId()) return;
+  scan.op =
+      Scan({StoreWork::Kind::kHintScan, owner, 0}, StoreSpace::kHint,
+           scan.needs_first_page ? std::string() : scan.next_page_key, ready);
+  scan.may_miss_hints = true;
 }
 
 // Drops a hint that is too old; then anti-entropy has to update the owner. If
 // this node sees the hint for the first time since it booted, the age counts
 // from `since`, on its own clock.
-bool QuorumReplicator::DropIfOld(NodeId owner, const Item& item, Nanos since,
-                                 Ready& ready) {
+bool QuorumReplicator::DropHintIfExpired(NodeId owner, const Item& item,
+                                         Nanos since, Ready& ready) {
   // Restart the age if a later write has replaced the hint by a newer version.
-  HintAge& age = hints_tried_[{owner, item.first}];
+  HintAge& age = hint_ages_[{owner, item.first}];
   if (age.version != item.second.version) age = {item.second.version, since};
   if (now_.monotonic - age.since < quorum_options_.hint_ttl) return false;
   WR_MARK(kQuorumHintExpired);
@@ -154,24 +156,24 @@ bool QuorumReplicator::DropIfOld(NodeId owner, const Item& item, Nanos since,
 
 void QuorumReplicator::RemoveHint(NodeId owner, const Item& item,
                                   Ready& ready) {
-  hints_tried_.erase({owner, item.first});
+  hint_ages_.erase({owner, item.first});
   Merge& removal = ready.merges.emplace_back();
-  removal.op = StoreOp(++next_store_op_);
+  removal.op = StoreOpId(++next_store_op_);
   removal.space = StoreSpace::kHint;
   removal.owner = owner;
   removal.key = item.first;
   removal.value = item.second;
   removal.remove = true;
-  work_[removal.op] = {StoreWork::Kind::kHintRemoval, owner, 0};
-  hint_owners_[owner].last_removal = removal.op;
+  pending_store_work_[removal.op] = {StoreWork::Kind::kHintRemoval, owner, 0};
+  hint_scans_[owner].last_removal = removal.op;
 }
 
 // ---- Rebuilding -------------------------------------------------------------
 
 bool QuorumReplicator::HasCopiedEnough() const {
   const std::size_t missing =
-      options_.members.size() - 1 - rebuild_->complete.size();
-  if (rebuild_->needs_all) return missing == 0;
+      options_.members.size() - 1 - rebuild_->finished_peers.size();
+  if (rebuild_->needs_all_peers) return missing == 0;
   // If a write is on `copies` owners, this node may be one of them. So the
   // rebuild may skip `copies` - 2 other nodes and still finds the write.
   const auto may_skip = [](std::size_t nodes, std::size_t copies) {
@@ -182,8 +184,8 @@ bool QuorumReplicator::HasCopiedEnough() const {
   // nodes that rebuild too, because they would also wait for this one.
   const auto blank =
       std::size_t(absl::c_count_if(options_.members, [&](NodeId node) {
-        return rebuild_->also_rebuilding.contains(node) &&
-               !rebuild_->complete.contains(node);
+        return rebuild_->rebuilding_peers.contains(node) &&
+               !rebuild_->finished_peers.contains(node);
       }));
   return may_skip(missing, quorum_options_.w) &&
          may_skip(missing - blank, quorum_options_.n - quorum_options_.r + 1);
@@ -191,70 +193,73 @@ bool QuorumReplicator::HasCopiedEnough() const {
 
 // True if the second reading is due: no node counts a lost copy any more.
 bool QuorumReplicator::MayStartSecondPass() const {
-  if (!rebuild_->repeat_at) return false;
+  if (!rebuild_->second_pass_at) return false;
   const std::size_t silent =
-      options_.members.size() - 1 - rebuild_->informed.size();
+      options_.members.size() - 1 - rebuild_->informed_peers.size();
   return silent == 0 || (silent + 2 <= quorum_options_.w &&
-                         now_.monotonic >= *rebuild_->repeat_at);
+                         now_.monotonic >= *rebuild_->second_pass_at);
 }
 
 void QuorumReplicator::AskForRebuild(Ready& ready) {
   if (MayStartSecondPass()) {
-    rebuild_->repeat_at.reset();
-    if (rebuild_->copied) rebuild_->needs_all = false;
+    rebuild_->second_pass_at.reset();
+    if (rebuild_->all_data_copied) rebuild_->needs_all_peers = false;
     rebuild_->StartNextRound();
   }
   for (NodeId node : options_.members) {
-    if (node == options_.self || rebuild_->complete.contains(node)) continue;
-    Send(node, RebuildRequest{rebuild_->attempt_id(), rebuild_->next[node]}, {},
-         ready);
+    if (node == options_.self || rebuild_->finished_peers.contains(node))
+      continue;
+    Send(node,
+         RebuildRequest{rebuild_->attempt_id(),
+                        rebuild_->next_key_by_peer[node]},
+         {}, ready);
   }
-  Arm(kRebuild, quorum_options_.request_timeout, ready);
-  MaybeRebuilt(ready);
+  ArmTimer(kRebuild, quorum_options_.request_timeout, ready);
+  MaybeFinishRebuild(ready);
 }
 
 void QuorumReplicator::OnRebuildRequest(NodeId from,
                                         const RebuildRequest& request,
                                         Ready& ready) {
-  if (request.from.empty()) DiscountCopies(from);  // the first page
-  if (rebuilding()) rebuild_->also_rebuilding.insert(from);
+  if (request.start_key.empty()) InvalidateAcksFrom(from);  // the first page
+  if (rebuilding()) rebuild_->rebuilding_peers.insert(from);
   if (lacks_data() && !has_old_copy()) return;
   // The other node repeats its request after each timeout. If a scan takes
   // longer than that, further scans would only delay the response more and
   // more.
-  if (!rebuild_scans_.insert(from).second) return;
+  if (!rebuild_scan_peers_.insert(from).second) return;
   Scan({StoreWork::Kind::kRebuildScan, from, request.rebuild_id},
-       StoreSpace::kData, request.from, ready);
+       StoreSpace::kData, request.start_key, ready);
 }
 
 void QuorumReplicator::OnRebuildReply(NodeId from, RebuildReply reply,
                                       Ready& ready) {
   if (!rebuilding() || reply.rebuild_id != rebuild_->attempt_id()) return;
-  if (rebuild_->complete.contains(from)) return;
-  rebuild_->informed.insert(from);
-  rebuild_->needs_all |= reply.old_copy;
-  std::string& next = rebuild_->next[from];
+  if (rebuild_->finished_peers.contains(from)) return;
+  rebuild_->informed_peers.insert(from);
+  rebuild_->needs_all_peers |= reply.from_old_copy;
+  std::string& next = rebuild_->next_key_by_peer[from];
   for (Item& item : reply.items) {
     if (item.first < next) return;  // a reply to an earlier request
   }
   if (!reply.items.empty()) next = reply.items.back().first + '\0';
   for (Item& item : reply.items) {
-    Observe(item.second.version);
+    AdvanceClockTo(item.second.version);
     if (!ring_.Owns(options_.self, item.first)) continue;
-    ++rebuild_->merging;
+    ++rebuild_->pending_merges;
     MergeItem({StoreWork::Kind::kRebuildItem, from, 0}, std::move(item.first),
               std::move(item.second), ready);
   }
   if (reply.more && !reply.items.empty()) {
     Send(from, RebuildRequest{rebuild_->attempt_id(), next}, {}, ready);
   } else {
-    rebuild_->complete.insert(from);
+    rebuild_->finished_peers.insert(from);
   }
-  MaybeRebuilt(ready);
+  MaybeFinishRebuild(ready);
 }
 
-void QuorumReplicator::MaybeRebuilt(Ready& ready) {
-  if (!rebuilding() || rebuild_->merging > 0) return;
+void QuorumReplicator::MaybeFinishRebuild(Ready& ready) {
+  if (!rebuilding() || rebuild_->pending_merges > 0) return;
   if (rebuild_->must_repeat) {
     // An item could not be stored, so start again. The timer sends the
     // requests.
@@ -263,11 +268,11 @@ void QuorumReplicator::MaybeRebuilt(Ready& ready) {
     return;
   }
   const bool hasty =
-      WR_PLANTED(kQuorumRebuildsFromOne) && !rebuild_->complete.empty();
-  if (hasty) rebuild_->repeat_at.reset();
+      WR_PLANTED(kQuorumRebuildsFromOne) && !rebuild_->finished_peers.empty();
+  if (hasty) rebuild_->second_pass_at.reset();
   if (!hasty && !HasCopiedEnough()) return;
-  rebuild_->copied = true;
-  if (rebuild_->repeat_at || WR_PLANTED(kQuorumRebuildNeverEnds)) return;
+  rebuild_->all_data_copied = true;
+  if (rebuild_->second_pass_at || WR_PLANTED(kQuorumRebuildNeverEnds)) return;
   WR_MARK(kQuorumRebuilt);
   rebuild_.reset();
   status_.lost_data = false;

@@ -56,7 +56,7 @@ Slice Raft::ChangeRefusalReason() const {
   const bool in_term =
       CommittedInTerm() || (leads() && WR_MUTANT(kRaftChangeBeforeTermCommit));
   if (!in_term) return "has committed nothing in its term yet";
-  const bool settled = members_.current_index() <= commit_;
+  const bool settled = membership_log_.current_index() <= commit_index_;
   if (!settled || voters().joint() || change_ticket_ != Ticket{0}) {
     return "has not committed the change before this one yet";
   }
@@ -65,7 +65,7 @@ Slice Raft::ChangeRefusalReason() const {
 }
 
 Membership Raft::RequestedMembership(const ChangeMembers& change) const {
-  const Membership& now = members_.current();
+  const Membership& now = membership_log_.current();
   const std::vector<NodeId> learners = Sorted(change.learners);
   std::vector<NodeId> leaving;
   for (const NodeId node : now.voters.incoming) {
@@ -91,7 +91,7 @@ Membership Raft::RequestedMembership(const ChangeMembers& change) const {
     const bool empty =
         progress != progress_.end() && progress->second.lost_data;
     const bool behind = !leaving.empty() && HasResponded(node) &&
-                        progress->second.match < commit_;
+                        progress->second.match < commit_index_;
     if ((empty || behind) && !now.voters.Includes(node)) {
       replaces = true;
       next.learners.push_back(node);
@@ -120,29 +120,30 @@ bool Raft::HasResponded(NodeId node) const {
 
 void Raft::OnChangeMembers(const ChangeMembers& change, Ready& ready) {
   if (!leads()) {
-    status_.refused = "does not lead";
+    status_.refusal_reason = "does not lead";
     Refuse(change.ticket, Outcome::kNotLeader, ready);
     return;
   }
   Membership next = RequestedMembership(change);
   const std::size_t differing =
       CountDifferences(voters().incoming, next.voters.incoming);
-  status_.refused = ChangeRefusalReason();
+  status_.refusal_reason = ChangeRefusalReason();
   if (next.voters.incoming.empty()) {
-    status_.refused = "needs at least one voter";
-  } else if (next == members_.current()) {
-    status_.refused = "has these members already";
-  } else if (differing > 1 && !raft_.joint_membership) {
-    status_.refused = "changes one voter at a time without joint_membership";
-  } else if (change.responded &&
+    status_.refusal_reason = "needs at least one voter";
+  } else if (next == membership_log_.current()) {
+    status_.refusal_reason = "has these members already";
+  } else if (differing > 1 && !raft_options_.joint_membership) {
+    status_.refusal_reason =
+        "changes one voter at a time without joint_membership";
+  } else if (change.require_voter_response &&
              !std::all_of(next.voters.incoming.begin(),
                           next.voters.incoming.end(), [this](NodeId node) {
                             return voters().Includes(node) ||
                                    HasResponded(node);
                           })) {
-    status_.refused = "has not heard from a new voter yet";
+    status_.refusal_reason = "has not heard from a new voter yet";
   }
-  if (!status_.refused.empty()) {
+  if (!status_.refusal_reason.empty()) {
     Refuse(change.ticket, Outcome::kUnavailable, ready);
     return;
   }
@@ -155,15 +156,15 @@ void Raft::ProposeMembership(Membership next, Ready& ready) {
   std::string payload;
   EncodeMembership(next, &payload);
   AppendEntry(EntryKind::kConfig, payload, ready);
-  members_.Append(log_.last().index, std::move(next));
+  membership_log_.Append(log_.last().index, std::move(next));
   WR_MARK(kRaftMembershipChange);
   OnMembershipChanged(ready);
-  ShipAll(ready);
+  BroadcastAppend(ready);
 }
 
 void Raft::OnMembershipChanged(Ready& ready) {
-  RememberDemotion(ready);
-  const Membership& now = members_.current();
+  ClearLossOnceDemoted(ready);
+  const Membership& now = membership_log_.current();
   if (!leads()) {
     const bool learner = Contains(now.learners, options_.self);
     if (status_.role == Role::kFollower && learner) {
@@ -189,13 +190,14 @@ void Raft::OnMembershipChanged(Ready& ready) {
 // does not count: a leader of a later term may know neither the demotion nor
 // the entries that this node had acknowledged before it lost its disk
 // (scenarios/regressions/demotion-not-committed.toml).
-void Raft::RememberDemotion(Ready& ready) {
+void Raft::ClearLossOnceDemoted(Ready& ready) {
   if (!loss_.happened()) return;
-  for (const auto& [index, membership] : members_.changes()) {
+  for (const auto& [index, membership] : membership_log_.changes()) {
     // Rule 5: a change begins only after the previous one is committed. So all
     // changes before the newest one are committed.
-    const bool committed = index <= commit_ || index < members_.current_index();
-    if (!committed || index > durable_) return;
+    const bool committed =
+        index <= commit_index_ || index < membership_log_.current_index();
+    if (!committed || index > durable_index_) return;
     const auto mine = membership.demoted.find(options_.self);
     const bool demoted =
         mine != membership.demoted.end() && mine->second == loss_.Encode();
@@ -209,9 +211,9 @@ void Raft::RememberDemotion(Ready& ready) {
   }
 }
 
-void Raft::AfterCommit(Ready& ready) {
-  if (!leads() || members_.current_index() > commit_) return;
-  const Membership& now = members_.current();
+void Raft::OnMembershipCommitted(Ready& ready) {
+  if (!leads() || membership_log_.current_index() > commit_index_) return;
+  const Membership& now = membership_log_.current();
   if (now.voters.joint()) {
     // The joint configuration is committed: leave it (dissertation, 4.3).
     Membership next = now;
@@ -224,7 +226,7 @@ void Raft::AfterCommit(Ready& ready) {
     change_ticket_ = Ticket{0};
   }
   if (!now.voters.Includes(options_.self)) {
-    ReleaseWrites(ready);
+    ReplyToCommittedWrites(ready);
     // This leader was removed; the remaining members elect a new one.
     BecomeFollower(term_, kNoNode, ready);
   }
@@ -232,7 +234,7 @@ void Raft::AfterCommit(Ready& ready) {
 
 void Raft::AdvanceMembership(Ready& ready) {
   if (!ChangeRefusalReason().empty()) return;
-  const Membership& now = members_.current();
+  const Membership& now = membership_log_.current();
   if (!now.leaving.empty()) {
     Membership next = now;
     RemoveReplaced(&next);
@@ -262,10 +264,10 @@ void Raft::AdvanceMembership(Ready& ready) {
     }
     // Under load a witness never has the newest committed entry, because it
     // gets entries last.
-    const bool has_log = node == witness_
-                             ? IsKeepingUp(progress) &&
-                                   progress.match >= members_.current_index()
-                             : progress.match >= commit_;
+    const bool has_log =
+        node == witness_ ? IsKeepingUp(progress) &&
+                               progress.match >= membership_log_.current_index()
+                         : progress.match >= commit_index_;
     const bool caught_up = !progress.lost_data && has_log;
     if (demoted != now.demoted.end() && caught_up) {
       WR_MARK(kRaftPromoted);
@@ -273,7 +275,7 @@ void Raft::AdvanceMembership(Ready& ready) {
       next.voters.incoming = With(now.voters.incoming, node);
       next.learners = Without(now.learners, node);
       next.demoted.erase(node);
-      if (raft_.joint_membership) RemoveReplaced(&next);
+      if (raft_options_.joint_membership) RemoveReplaced(&next);
       if (CountDifferences(now.voters.incoming, next.voters.incoming) > 1) {
         next.voters.outgoing = now.voters.incoming;
       }
@@ -284,30 +286,30 @@ void Raft::AdvanceMembership(Ready& ready) {
 }
 
 void Raft::OnTransfer(const TransferLeadership& transfer, Ready& ready) {
-  status_.refused = "";
-  if (!leads()) status_.refused = "does not lead";
+  status_.refusal_reason = "";
+  if (!leads()) status_.refusal_reason = "does not lead";
   if (transfer_to_ != kNoNode) {
-    status_.refused = "is handing its leadership over";
+    status_.refusal_reason = "is handing its leadership over";
   }
-  if (!status_.refused.empty()) return;
+  if (!status_.refusal_reason.empty()) return;
   NodeId best = transfer.to;
   if (best == kNoNode) {
     for (const auto& [node, progress] : progress_) {
       // If two logs are equal, take the node that answered most recently.
-      const bool better =
-          best == kNoNode ||
-          std::tie(progress.match, progress.round) >
-              std::tie(progress_.at(best).match, progress_.at(best).round);
+      const bool better = best == kNoNode ||
+                          std::tie(progress.match, progress.acked_read_round) >
+                              std::tie(progress_.at(best).match,
+                                       progress_.at(best).acked_read_round);
       if (voters().Includes(node) && node != witness_ && better) best = node;
     }
   }
   if (best == options_.self) {
-    status_.refused = "leads already";
+    status_.refusal_reason = "leads already";
     return;
   }
   if (!progress_.contains(best) || !voters().Includes(best) ||
       best == witness_) {
-    status_.refused = "hands over to voters with data only";
+    status_.refusal_reason = "hands over to voters with data only";
     return;
   }
   WR_MARK(kRaftTransfer);
@@ -315,7 +317,7 @@ void Raft::OnTransfer(const TransferLeadership& transfer, Ready& ready) {
   // leader may be elected at any time.
   transfer_to_ = best;
   if (!WR_MUTANT(kRaftTransferKeepsLease)) lease_until_ = 0;
-  Arm(kTransfer, raft_.election.high, ready);
+  ArmTimer(kTransfer, raft_options_.election.high, ready);
   ContinueTransfer(ready);
 }
 

@@ -21,7 +21,7 @@ struct DataLoss {
     // The id 0 is reserved: an old copy with it would be encoded as kNone.
     return {id == 0 ? Kind::kEmptyDisk : kind, id};
   }
-  constexpr bool HasEntropy(std::uint64_t entropy) const {
+  constexpr bool MatchesBootEntropy(std::uint64_t entropy) const {
     return happened() && id == entropy >> 1;
   }
 

@@ -23,7 +23,7 @@ bool Raft::Electable() const {
   if (is_stopped() || truncate_after_) return false;
   if (options_.self == witness_ && !WR_MUTANT(kRaftWitnessLeads)) return false;
   if (loss_.happened() && !VotesAsOldCopy()) return false;
-  if (intake_.installing()) return false;
+  if (snapshot_download_.installing()) return false;
   return MayBeNeededAsCandidate();
 }
 
@@ -32,33 +32,36 @@ bool Raft::Electable() const {
 // vote (dissertation, section 4.2.2).
 bool Raft::MayBeNeededAsCandidate() const {
   return voters().Includes(options_.self) ||
-         members_.At(commit_).voters.Includes(options_.self);
+         membership_log_.At(commit_index_).voters.Includes(options_.self);
 }
 
 ElectionView Raft::election() const {
   ElectionView view{.log = &log_,
                     .may_lead = Electable() && !loss_.happened(),
                     .min_log_for_vote = {},
-                    .hard_state = vote_version_};
-  if (!is_stopped() && MayVote()) view.min_log_for_vote = VoteFloor();
+                    .hard_state_version = vote_version_};
+  if (!is_stopped() && MayVote()) view.min_log_for_vote = MinLogForVote();
   return view;
 }
 
 bool Raft::HeardLeaderRecently() const {
-  if (!raft_.check_quorum && !raft_.lease_reads) return false;
+  if (!raft_options_.check_quorum && !raft_options_.lease_reads) return false;
   if (leads()) return true;
   // A leader may hold a lease that this node granted before its restart.
-  const bool just_booted = raft_.lease_reads &&
-                           now_.monotonic - started_at_ < raft_.election.low &&
-                           !options_.bootstrap;
+  const bool just_booted =
+      raft_options_.lease_reads &&
+      now_.monotonic - started_at_ < raft_options_.election.low &&
+      !options_.bootstrap;
   if (just_booted && !WR_PLANTED(kRaftVotesAfterBoot)) return true;
   return heard_leader_at_ >= 0 &&
-         now_.monotonic - heard_leader_at_ < raft_.election.low;
+         now_.monotonic - heard_leader_at_ < raft_options_.election.low;
 }
 
 void Raft::ArmElection(Ready& ready) {
-  Arm(kElection,
-      election_stream_.Between(raft_.election.low, raft_.election.high), ready);
+  ArmTimer(kElection,
+           election_stream_.Between(raft_options_.election.low,
+                                    raft_options_.election.high),
+           ready);
 }
 
 void Raft::OnElectionTimeout(Ready& ready) {
@@ -66,16 +69,17 @@ void Raft::OnElectionTimeout(Ready& ready) {
   // A node that cannot campaign forgets the silent leader, so that it stops
   // reporting that leader. Exception: while the node installs a snapshot, it
   // needs the leader to report the result to.
-  if (!Electable() && !intake_.installing()) status_.leader = kNoNode;
+  if (!Electable() && !snapshot_download_.installing())
+    status_.leader = kNoNode;
   if (!Electable() || DiskHangs()) return;
   // Start no election until the last vote is durable. Each new term needs
   // another sync, so if syncs take longer than the timeout, no vote would ever
   // be durable in time.
-  if (durable_meta_ < vote_version_) return;
+  if (durable_meta_version_ < vote_version_) return;
   // A node that is being removed, or whose disk is an old copy, always uses
   // PreVote, so that it does not disturb the group.
-  const bool pre =
-      raft_.pre_vote || loss_.happened() || !voters().Includes(options_.self);
+  const bool pre = raft_options_.pre_vote || loss_.happened() ||
+                   !voters().Includes(options_.self);
   Campaign(pre, /*transfer=*/false, ready);
 }
 
@@ -96,7 +100,7 @@ void Raft::Campaign(bool pre, bool transfer, Ready& ready) {
   // node's own vote must be durable first.
   const Term term = pre ? term_.next() : term_;
   const VoteRequest request{pre, transfer, log_.last()};
-  for (NodeId node : members_.current().All()) {
+  for (NodeId node : membership_log_.current().All()) {
     if (node == options_.self || !voters().Includes(node)) continue;
     Send(node, {term, request}, {}, ready);
   }
@@ -107,11 +111,11 @@ void Raft::CountVotes(Ready& ready) {
   WR_CHECK(status_.role == Role::kCandidate);
   std::set<NodeId> votes = votes_;
   // Rule 1: the node's own vote counts once it is durable.
-  if (pre_campaign_ || durable_meta_ >= vote_version_) {
+  if (pre_campaign_ || durable_meta_version_ >= vote_version_) {
     // Rule 6: if its log lacks promised entries, the node does not count its
     // own vote. It needs a majority without itself: only those votes prove that
     // it has all committed entries.
-    const bool complete = log_.last() >= promised_;
+    const bool complete = log_.last() >= promised_log_end_;
     if (!loss_.happened() && complete) votes.insert(options_.self);
     if (loss_.happened() && complete)
       old_copy_votes_[options_.self] = loss_.Encode();
@@ -151,11 +155,12 @@ bool Raft::AllVoted(const std::set<NodeId>& votes) const {
 
 void Raft::OnRestoreVote(NodeId from, const RestoreVote& restore,
                          Ready& ready) {
-  if (!loss_.happened() || restore.lost_data != loss_.Encode()) return;
+  if (!loss_.happened() || restore.encoded_loss != loss_.Encode()) return;
   if (leads() || from != status_.leader) return;
   loss_ = {};
   PersistMeta(ready);
-  SendAppendReply(from, std::min(durable_, matched_), MetaPromise(), ready);
+  SendAppendReply(from, std::min(durable_index_, match_index_), MetaPromise(),
+                  ready);
 }
 
 bool Raft::IsVoteRestored(NodeId node, const Progress& progress) const {
@@ -170,10 +175,10 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
   const bool blind =
       options_.self == witness_ && WR_MUTANT(kRaftWitnessVotesBlindly);
   const bool log_ok = WR_MUTANT(kRaftVotesByLength)
-                          ? request.last.index >= VoteFloor().index
-                          : blind || request.last >= VoteFloor();
+                          ? request.last_log.index >= MinLogForVote().index
+                          : blind || request.last_log >= MinLogForVote();
   const bool may_vote = MayVote() || VotesAsOldCopy();
-  if (request.pre) {
+  if (request.is_pre_vote) {
     const bool granted =
         log_ok && may_vote && term > term_ && !HeardLeaderRecently();
     // A granted vote carries the term asked for, a refusal the term of this
@@ -187,8 +192,8 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
   const bool free = voted_for_ == kNoNode || voted_for_ == from;
   // Check the lease here too: this node may have learned the new term from
   // another message while a lease that it granted is still valid.
-  const bool leased =
-      raft_.lease_reads && !request.transfer && HeardLeaderRecently();
+  const bool leased = raft_options_.lease_reads && !request.is_transfer &&
+                      HeardLeaderRecently();
   const bool granted = log_ok && may_vote && free && !leads() && !leased;
   if (granted) {
     if (status_.role == Role::kCandidate) {
@@ -206,17 +211,17 @@ void Raft::OnVoteRequest(NodeId from, Term term, const VoteRequest& request,
 
 void Raft::OnVoteReply(NodeId from, Term term, const VoteReply& reply,
                        Ready& ready) {
-  const bool fits = reply.pre == pre_campaign_ ||
-                    (reply.pre && WR_PLANTED(kRaftCountsPreVotes));
+  const bool fits = reply.is_pre_vote == pre_campaign_ ||
+                    (reply.is_pre_vote && WR_PLANTED(kRaftCountsPreVotes));
   if (status_.role != Role::kCandidate || !fits) return;
   if (!reply.granted) return;
   // Ignore votes for an earlier campaign.
   if (term != (pre_campaign_ ? term_.next() : term_)) return;
   ++vote_replies_;
-  if (reply.lost_data == 0) {
+  if (reply.encoded_loss == 0) {
     votes_.insert(from);
   } else {
-    old_copy_votes_[from] = reply.lost_data;
+    old_copy_votes_[from] = reply.encoded_loss;
   }
   CountVotes(ready);
 }
@@ -237,9 +242,9 @@ bool Raft::BlockedByOldCopies() const {
 }
 
 void Raft::CheckQuorum(Ready& ready) {
-  Arm(kElection, raft_.election.high, ready);
+  ArmTimer(kElection, raft_options_.election.high, ready);
   if (BlockedByOldCopies()) return BecomeFollower(term_, kNoNode, ready);
-  if (!raft_.check_quorum) return;
+  if (!raft_options_.check_quorum) return;
   std::set<NodeId> recently_active = {options_.self};
   for (auto& [node, progress] : progress_) {
     if (progress.recently_active) recently_active.insert(node);
@@ -251,8 +256,9 @@ void Raft::CheckQuorum(Ready& ready) {
 }
 
 bool Raft::DiskHangs() const {
-  return (commit_ > applied_ && apply_stall_checks_ >= kMaxStallChecks) ||
-         (log_.last().index > durable_ &&
+  return (commit_index_ > applied_index_ &&
+          apply_stall_checks_ >= kMaxStallChecks) ||
+         (log_.last().index > durable_index_ &&
           sync_stall_checks_ >= kMaxStallChecks);
 }
 
@@ -262,9 +268,10 @@ bool Raft::DiskHangs() const {
 // again. It also steps down if its log does not become durable, because a
 // witness helps to commit only entries that the leader has stored.
 void Raft::CheckApplyProgress(Ready& ready) {
-  apply_stall_checks_ = commit_ > applied_ ? apply_stall_checks_ + 1 : 0;
+  apply_stall_checks_ =
+      commit_index_ > applied_index_ ? apply_stall_checks_ + 1 : 0;
   sync_stall_checks_ =
-      log_.last().index > durable_ ? sync_stall_checks_ + 1 : 0;
+      log_.last().index > durable_index_ ? sync_stall_checks_ + 1 : 0;
   if (!DiskHangs()) return;
   WR_MARK(kRaftExecutionHangs);
   BecomeFollower(term_, kNoNode, ready);

@@ -19,7 +19,7 @@ void Raft::OnAppend(NodeId from, const Append& append, Ready& ready) {
   ArmElection(ready);
   // The log does not change while a corrupt tail waits to be removed, or while
   // a snapshot is being installed.
-  if (truncate_after_ || intake_.installing()) return;
+  if (truncate_after_ || snapshot_download_.installing()) return;
   if (ConflictsWithApplied(append)) {
     halted_ = true;
     status_.role = Role::kStarting;
@@ -29,17 +29,17 @@ void Raft::OnAppend(NodeId from, const Append& append, Ready& ready) {
   AcceptEntries(append, ready);
 
   const LogIndex end = append.prev.index + append.entries.size();
-  matched_ = std::max(matched_, end);
+  match_index_ = std::max(match_index_, end);
   leader_commit_ = std::max(leader_commit_, append.commit);
-  AdvanceFollower(ready);
-  const bool new_round = append.round > round_seen_;
-  round_seen_ = std::max(round_seen_, append.round);
+  AdvanceFollowerCommit(ready);
+  const bool new_round = append.read_round > last_seen_round_;
+  last_seen_round_ = std::max(last_seen_round_, append.read_round);
   // Reads at the leader wait for the responses to a new round of heartbeats
   // (reads.cc). So answer at once, without waiting for the disk.
   if (append.entries.empty() || new_round) {
     const LogIndex held = WR_MUTANT(kRaftHeartbeatAcksUnsynced)
-                              ? matched_
-                              : std::min(durable_, matched_);
+                              ? match_index_
+                              : std::min(durable_index_, match_index_);
     SendAppendReply(from, held, MetaPromise(), ready);
   }
   if (!append.entries.empty() && end > log_.base().index) {
@@ -55,13 +55,13 @@ bool Raft::LogMatches(NodeId from, const Append& append, Ready& ready) {
     TruncateAfter(log_.base().index, ready);
   }
   // Entries covered by a snapshot or checkpoint are committed, so they agree.
-  if (settled || log_.Holds(prev)) return true;
+  if (settled || log_.Contains(prev)) return true;
   AppendReply reply;
   reply.ok = false;
-  reply.rejected = prev.index;
+  reply.rejected_index = prev.index;
   reply.hint =
       log_.LastAtOrBelow(prev.term, std::min(prev.index, log_.last().index));
-  reply.lost_data = loss_.Encode();
+  reply.encoded_loss = loss_.Encode();
   Send(from, {term_, reply}, MetaPromise(), ready);
   return false;
 }
@@ -70,7 +70,7 @@ bool Raft::LogMatches(NodeId from, const Append& append, Ready& ready) {
 // is possible only if a disk loses synced data. The two logs then never agree
 // again, so the replica needs a new copy of the state.
 bool Raft::ConflictsWithApplied(const Append& append) const {
-  const LogIndex executed = std::min(commit_, log_.last().index);
+  const LogIndex executed = std::min(commit_index_, log_.last().index);
   const auto differs = [&](LogPosition at) {
     // The base is the position just before the first entry that is still
     // stored. Terms never decrease along a log, so no entry before the base can
@@ -99,7 +99,7 @@ void Raft::AcceptEntries(const Append& append, Ready& ready) {
       // added. Only a conflicting entry truncates the log (Figure 2,
       // AppendEntries rule 3).
       if (log_.TermAt(entry.index) == entry.term) continue;
-      if (entry.index <= commit_) return;  // invalid message
+      if (entry.index <= commit_index_) return;  // invalid message
       TruncateAfter(entry.index.prev(), ready);
     }
     if (entry.term < log_.last().term) return;  // invalid message
@@ -108,7 +108,7 @@ void Raft::AcceptEntries(const Append& append, Ready& ready) {
     Membership membership;
     if (entry.kind == EntryKind::kConfig &&
         DecodeMembership(entry.payload, &membership).ok()) {
-      members_.Append(entry.index, std::move(membership));
+      membership_log_.Append(entry.index, std::move(membership));
       OnMembershipChanged(ready);
     }
   }
@@ -119,24 +119,25 @@ void Raft::TruncateAfter(LogIndex after, Ready& ready) {
   // Within one step truncation comes before all appends.
   WR_CHECK(ready.append.empty());
   log_.TruncateAfter(after);
-  const LogIndex change = members_.current_index();
-  members_.TruncateAfter(after);
-  if (!WR_MUTANT(kRaftCutStaysDurable)) durable_ = std::min(durable_, after);
-  matched_ = std::min(matched_, after);
+  const LogIndex change = membership_log_.current_index();
+  membership_log_.TruncateAfter(after);
+  if (!WR_MUTANT(kRaftCutStaysDurable))
+    durable_index_ = std::min(durable_index_, after);
+  match_index_ = std::min(match_index_, after);
   ready.truncate_after = after;
-  if (members_.current_index() != change) OnMembershipChanged(ready);
+  if (membership_log_.current_index() != change) OnMembershipChanged(ready);
 }
 
-void Raft::AdvanceFollower(Ready& ready) {
+void Raft::AdvanceFollowerCommit(Ready& ready) {
   if (leads()) return;
   // Only entries that were compared with the leader's log may commit: later
   // entries may be left over from an older leader.
   const LogIndex agreed =
-      WR_MUTANT(kRaftCommitsUnmatched) ? durable_ : matched_;
+      WR_MUTANT(kRaftCommitsUnmatched) ? durable_index_ : match_index_;
   // Execute only entries that are durable here, so that a checkpoint of the
   // engine never gets ahead of the log.
-  SetCommit(std::min({leader_commit_, agreed, durable_}), ready);
-  RememberDemotion(ready);
+  SetCommit(std::min({leader_commit_, agreed, durable_index_}), ready);
+  ClearLossOnceDemoted(ready);
 }
 
 void Raft::SendAppendReply(NodeId to, LogIndex match, Promise promise,
@@ -144,8 +145,8 @@ void Raft::SendAppendReply(NodeId to, LogIndex match, Promise promise,
   AppendReply reply;
   reply.ok = true;
   reply.match = match;
-  reply.round = round_seen_;
-  reply.lost_data = loss_.Encode();
+  reply.read_round = last_seen_round_;
+  reply.encoded_loss = loss_.Encode();
   Send(to, {term_, reply}, promise, ready);
 }
 

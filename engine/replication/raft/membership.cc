@@ -12,7 +12,7 @@
 namespace wringer::replication::raft {
 namespace {
 
-std::vector<NodeId> DecodeAscending(Reader& r) {
+std::vector<NodeId> DecodeSortedNodes(Reader& r) {
   std::vector<NodeId> nodes = DecodeNodes(r);
   const auto not_ascending = std::adjacent_find(
       nodes.begin(), nodes.end(), [](NodeId a, NodeId b) { return a >= b; });
@@ -44,12 +44,12 @@ void EncodeMembership(const Membership& membership, std::string* out) {
 
 absl::Status DecodeMembership(Slice bytes, Membership* membership) {
   Reader r(bytes);
-  membership->voters.incoming = DecodeAscending(r);
-  membership->voters.outgoing = DecodeAscending(r);
-  membership->learners = DecodeAscending(r);
+  membership->voters.incoming = DecodeSortedNodes(r);
+  membership->voters.outgoing = DecodeSortedNodes(r);
+  membership->learners = DecodeSortedNodes(r);
   membership->demoted.clear();
   for (std::size_t n = r.Count(9); n > 0 && r.ok(); --n) {
-    const NodeId node = r.As<NodeId>();
+    const NodeId node = r.ReadId<NodeId>();
     const std::uint64_t life = r.U64();
     auto& demoted = membership->demoted;
     if (!demoted.empty() && node <= demoted.rbegin()->first) r.Fail();
@@ -57,7 +57,7 @@ absl::Status DecodeMembership(Slice bytes, Membership* membership) {
   }
   membership->leaving.clear();
   if (r.ok() && !r.done()) {
-    membership->leaving = DecodeAscending(r);
+    membership->leaving = DecodeSortedNodes(r);
     const std::vector<NodeId>& voters = membership->voters.incoming;
     if (membership->leaving.empty() ||
         !std::includes(voters.begin(), voters.end(),
@@ -72,22 +72,22 @@ absl::Status DecodeMembership(Slice bytes, Membership* membership) {
   return absl::OkStatus();
 }
 
-void MembershipLog::Changed() {
-  last_ = std::prev(changes_.end());
+void MembershipLog::UpdateCurrent() {
+  current_ = std::prev(changes_.end());
   ++version_;
 }
 
 void MembershipLog::Reset(LogIndex at, Membership membership) {
   changes_.clear();
   changes_.emplace(at, std::move(membership));
-  Changed();
+  UpdateCurrent();
 }
 
 void MembershipLog::Append(LogIndex index, Membership membership) {
   WR_CHECK(!changes_.empty());
   WR_CHECK(index > current_index());
   changes_.emplace(index, std::move(membership));
-  Changed();
+  UpdateCurrent();
 }
 
 void MembershipLog::TruncateAfter(LogIndex after) {
@@ -98,7 +98,7 @@ void MembershipLog::TruncateAfter(LogIndex after) {
     return Reset(changes_.begin()->first, current());
   }
   changes_.erase(first, changes_.end());
-  Changed();
+  UpdateCurrent();
 }
 
 void MembershipLog::DropPrefix(LogIndex base) {

@@ -52,8 +52,8 @@ class MembershipLog {
   // Drops memberships that are not needed for entries after `base`.
   void DropPrefix(LogIndex base);
 
-  const Membership& current() const { return last_->second; }
-  LogIndex current_index() const { return last_->first; }
+  const Membership& current() const { return current_->second; }
+  LogIndex current_index() const { return current_->first; }
   // Changes whenever current() changes.
   std::uint64_t version() const { return version_; }
   // The membership in force at `index`.
@@ -63,10 +63,10 @@ class MembershipLog {
  private:
   using Changes = std::map<LogIndex, Membership>;
 
-  void Changed();
+  void UpdateCurrent();
 
   Changes changes_;  // never empty after Reset
-  Changes::const_iterator last_;
+  Changes::const_iterator current_;
   std::uint64_t version_ = 0;
 };
 

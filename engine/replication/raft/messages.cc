@@ -18,21 +18,21 @@ static_assert(
 void EncodeHead(const Append& m, Writer& w) {
   EncodePosition(m.prev, w);
   w.Id(m.commit);
-  w.Varint(m.round);
+  w.Varint(m.read_round);
 }
 
 struct Encoder {
   Writer& w;
 
   void operator()(const VoteRequest& m) const {
-    w.Bool(m.pre);
-    w.Bool(m.transfer);
-    EncodePosition(m.last, w);
+    w.Bool(m.is_pre_vote);
+    w.Bool(m.is_transfer);
+    EncodePosition(m.last_log, w);
   }
   void operator()(const VoteReply& m) const {
-    w.Bool(m.pre);
+    w.Bool(m.is_pre_vote);
     w.Bool(m.granted);
-    if (m.lost_data != 0) w.Varint(m.lost_data);
+    if (m.encoded_loss != 0) w.Varint(m.encoded_loss);
   }
   void operator()(const Append& m) const {
     EncodeHead(m, w);
@@ -40,20 +40,20 @@ struct Encoder {
   }
   void operator()(const AppendReply& m) const {
     w.Bool(m.ok);
-    w.Id(m.ok ? m.match : m.rejected);
+    w.Id(m.ok ? m.match : m.rejected_index);
     EncodePosition(m.hint, w);
-    w.Varint(m.round);
-    w.Varint(m.lost_data);
+    w.Varint(m.read_round);
+    w.Varint(m.encoded_loss);
   }
   void operator()(const SnapshotChunk& m) const {
-    EncodePosition(m.at, w);
+    EncodePosition(m.position, w);
     w.Bytes(m.membership);
     w.Varint(m.offset);
     w.Bool(m.last);
     w.Bytes(m.bytes);
   }
   void operator()(const SnapshotReply& m) const {
-    EncodePosition(m.at, w);
+    EncodePosition(m.position, w);
     w.Varint(m.next_offset);
     w.Bool(m.installed);
   }
@@ -64,46 +64,46 @@ struct Encoder {
     w.Bool(m.ok);
     w.Id(m.index);
   }
-  void operator()(const RestoreVote& m) const { w.Varint(m.lost_data); }
+  void operator()(const RestoreVote& m) const { w.Varint(m.encoded_loss); }
 };
 
 struct Decoder {
   Reader& r;
 
   void operator()(VoteRequest& m) const {
-    m.pre = r.Bool();
-    m.transfer = r.Bool();
-    m.last = DecodePosition(r);
+    m.is_pre_vote = r.Bool();
+    m.is_transfer = r.Bool();
+    m.last_log = DecodePosition(r);
   }
   void operator()(VoteReply& m) const {
-    m.pre = r.Bool();
+    m.is_pre_vote = r.Bool();
     m.granted = r.Bool();
     if (r.remaining() == 0) return;
-    m.lost_data = r.Varint();
-    if (m.lost_data == 0) r.Fail();  // 0 is never encoded
+    m.encoded_loss = r.Varint();
+    if (m.encoded_loss == 0) r.Fail();  // 0 is never encoded
   }
   void operator()(Append& m) const {
     m.prev = DecodePosition(r);
-    m.commit = r.As<LogIndex>();
-    m.round = r.Varint();
+    m.commit = r.ReadId<LogIndex>();
+    m.read_round = r.Varint();
     m.entries = DecodeEntries(r, m.prev);
   }
   void operator()(AppendReply& m) const {
     m.ok = r.Bool();
-    (m.ok ? m.match : m.rejected) = r.As<LogIndex>();
+    (m.ok ? m.match : m.rejected_index) = r.ReadId<LogIndex>();
     m.hint = DecodePosition(r);
-    m.round = r.Varint();
-    m.lost_data = r.Varint();
+    m.read_round = r.Varint();
+    m.encoded_loss = r.Varint();
   }
   void operator()(SnapshotChunk& m) const {
-    m.at = DecodePosition(r);
+    m.position = DecodePosition(r);
     m.membership = r.String();
     m.offset = r.Varint();
     m.last = r.Bool();
     m.bytes = r.String();
   }
   void operator()(SnapshotReply& m) const {
-    m.at = DecodePosition(r);
+    m.position = DecodePosition(r);
     m.next_offset = r.Varint();
     m.installed = r.Bool();
   }
@@ -112,9 +112,9 @@ struct Decoder {
   void operator()(ReadIndexReply& m) const {
     m.id = r.Varint();
     m.ok = r.Bool();
-    m.index = r.As<LogIndex>();
+    m.index = r.ReadId<LogIndex>();
   }
-  void operator()(RestoreVote& m) const { m.lost_data = r.Varint(); }
+  void operator()(RestoreVote& m) const { m.encoded_loss = r.Varint(); }
 };
 
 }  // namespace
@@ -137,7 +137,7 @@ void EncodeAppend(Term term, const Append& head, const LogView& log,
 
 absl::Status Decode(Slice bytes, Message* message) {
   Reader r(bytes);
-  message->term = r.As<Term>();
+  message->term = r.ReadId<Term>();
   if (!EmplaceByIndex(r.U8() - 1u, &message->body)) r.Fail();
   if (r.ok()) std::visit(Decoder{r}, message->body);
   return r.Finish("raft message");

@@ -17,18 +17,18 @@ namespace wringer::replication::raft {
 
 struct VoteRequest {
   // Pre-vote: asks whether the receiver would vote in `term`.
-  bool pre = false;
+  bool is_pre_vote = false;
   // The leader requested this election, so leases do not prevent it.
-  bool transfer = false;
-  LogPosition last;  // the end of the candidate's log
+  bool is_transfer = false;
+  LogPosition last_log;  // the end of the candidate's log
 };
 struct VoteReply {
-  bool pre = false;
+  bool is_pre_vote = false;
   bool granted = false;
   // An encoded DataLoss. If it is not 0, the voter's disk is an old copy, and
   // the vote counts only if all voters elect the same candidate (rule 9 in
   // raft.h).
-  std::uint64_t lost_data = 0;
+  std::uint64_t encoded_loss = 0;
 };
 
 // Carries log entries; `prev` is the entry before them. Also serves as a
@@ -37,30 +37,30 @@ struct VoteReply {
 struct Append {
   LogPosition prev;
   LogIndex commit;
-  std::uint64_t round = 0;
+  std::uint64_t read_round = 0;
   std::vector<LogEntry> entries;
 };
 struct AppendReply {
   bool ok = false;
   // If ok: up to here the log agrees with the leader's and is durable.
   LogIndex match;
-  LogIndex rejected;  // if not ok: `Append.prev.index`
-  LogPosition hint;   // if not ok: the logs may agree up to here
-  std::uint64_t round = 0;
+  LogIndex rejected_index;  // if not ok: `Append.prev.index`
+  LogPosition hint;         // if not ok: the logs may agree up to here
+  std::uint64_t read_round = 0;
   // Not 0: the sender may have lost acknowledged data, and asks to become a
   // learner. The number is an encoded DataLoss.
-  std::uint64_t lost_data = 0;
+  std::uint64_t encoded_loss = 0;
 };
 
 struct SnapshotChunk {
-  LogPosition at;
-  std::string membership;  // the membership at `at`
+  LogPosition position;
+  std::string membership;  // the membership at `position`
   std::uint64_t offset = 0;
   bool last = false;
   std::string bytes;
 };
 struct SnapshotReply {
-  LogPosition at;
+  LogPosition position;
   std::uint64_t next_offset = 0;
   bool installed = false;
 };
@@ -71,7 +71,7 @@ struct TimeoutNow {};  // start an election at once
 // This is safe: all voters elected the sender, so no disk had a newer log, and
 // the receiver now has the sender's log.
 struct RestoreVote {
-  std::uint64_t lost_data = 0;  // copied from the receiver's VoteReply
+  std::uint64_t encoded_loss = 0;  // copied from the receiver's VoteReply
 };
 
 // A follower asks the leader which index a read must wait for.

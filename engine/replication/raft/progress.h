@@ -8,12 +8,12 @@
 
 namespace wringer::replication::raft {
 
-struct Progress : Shipping {
-  std::uint64_t round = 0;       // newest round answered (raft.h, rule 3)
-  bool recently_active = false;  // answered since the last quorum check
-  bool responded = false;        // has answered at least once
-  bool lost_data = false;        // lost its disk; its responses do not count
-  bool spare = false;            // not needed for a quorum (raft.h, rule 11)
+struct Progress : FollowerProgress {
+  std::uint64_t acked_read_round = 0;  // newest round answered (raft.h, rule 3)
+  bool recently_active = false;        // answered since the last quorum check
+  bool responded = false;              // has answered at least once
+  bool lost_data = false;       // lost its disk; its responses do not count
+  bool is_spare_voter = false;  // not needed for a quorum (raft.h, rule 11)
   // Identifies the loss of data that the member reported; 0 if not `lost_data`.
   std::uint64_t loss_id = 0;
 };

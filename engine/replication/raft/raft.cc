@@ -34,32 +34,32 @@ Capabilities RaftCapabilities(const ReplicationOptions& options) {
   c.window_messages = options.raft.max_inflight;
   c.message_bytes = options.raft.max_batch;
   c.write_levels = {WriteLevelKind::kOs};
-  c.default_write = {WriteLevelKind::kOs, 0};
+  c.default_write_level = {WriteLevelKind::kOs, 0};
   if (options.durable_level == WriteLevelKind::kLocal) {
     c.write_levels = {WriteLevelKind::kLocal, WriteLevelKind::kCopies,
                       WriteLevelKind::kQuorum, WriteLevelKind::kAll};
-    c.default_write = {WriteLevelKind::kQuorum, 0};
+    c.default_write_level = {WriteLevelKind::kQuorum, 0};
   }
   c.read_levels = {ReadLevelKind::kLocal, ReadLevelKind::kSession,
                    ReadLevelKind::kBounded, ReadLevelKind::kLeader,
                    ReadLevelKind::kStrong};
   if (options.raft.lease_reads) c.read_levels.push_back(ReadLevelKind::kLease);
-  c.default_read = {ReadLevelKind::kStrong, 0};
+  c.default_read_level = {ReadLevelKind::kStrong, 0};
   return c;
 }
 
 Raft::Raft(const ReplicationOptions& options)
     : options_(options),
-      raft_(options_.raft),
-      witness_(raft_.witness && options_.members.size() >= 3
+      raft_options_(options_.raft),
+      witness_(raft_options_.witness && options_.members.size() >= 3
                    ? options_.members.back()
                    : kNoNode),
       capabilities_(RaftCapabilities(options)),
-      election_stream_(options.random_key, Purpose("raft.election")) {}
+      election_stream_(options.random_key, PurposeId("raft.election")) {}
 
 void Raft::Step(const Input& input, Ready& ready) {
   now_ = input.now;
-  broadcast_.Begin();
+  broadcast_.BeginStep();
   struct Dispatch {
     Raft& self;
     Ready& ready;
@@ -69,12 +69,14 @@ void Raft::Step(const Input& input, Ready& ready) {
     void operator()(const Timer& in) const { self.OnTimer(in, ready); }
     void operator()(const Durable& in) const { self.OnDurable(in, ready); }
     void operator()(const LogFailed&) const {
-      self.latched_ = true;
+      self.log_failed_ = true;
       self.BecomeFollower(self.term_, kNoNode, ready);
     }
-    void operator()(const Fetched& in) const { self.OnFetched(in, ready); }
+    void operator()(const EntriesFetched& in) const {
+      self.OnFetched(in, ready);
+    }
     void operator()(const Applied& in) const {
-      WR_CHECK(in.upto.index <= self.commit_);
+      WR_CHECK(in.upto.index <= self.commit_index_);
       self.SetApplied(in.upto.index);
     }
     void operator()(const ReadDone& in) const { self.OnReadDone(in, ready); }
@@ -82,10 +84,10 @@ void Raft::Step(const Input& input, Ready& ready) {
       self.OnSnapshotPart(in, ready);
     }
     void operator()(const SnapshotStored& in) const {
-      self.OnStored(in, ready);
+      self.OnSnapshotStored(in, ready);
     }
     void operator()(const SnapshotInstalled& in) const {
-      self.OnInstalled(in, ready);
+      self.OnSnapshotInstalled(in, ready);
     }
     void operator()(const Checkpointed& in) const {
       self.OnCheckpointed(in, ready);
@@ -100,7 +102,7 @@ void Raft::Step(const Input& input, Ready& ready) {
     // leaderless stores.
     void operator()(const PeerChanged&) const {}
     void operator()(const ConfigChanged&) const {}
-    void operator()(const Merged&) const {}
+    void operator()(const MergeDone&) const {}
     void operator()(const StoreReadDone&) const {}
     void operator()(const StoreScanDone&) const {}
   };
@@ -119,21 +121,22 @@ void Raft::OnStart(const Start& start, Ready& ready) {
   RecoverMeta(start);
   const bool members_kept = RecoverMembers(start);
   RecoverCorruptLog(start, ready);
-  durable_ = log_.last().index;
-  applied_ = start.applied.index;
-  commit_ = std::max(applied_, log_.base().index);
+  durable_index_ = log_.last().index;
+  applied_index_ = start.applied.index;
+  commit_index_ = std::max(applied_index_, log_.base().index);
   // Include the incarnation, so that the timeouts differ after a restart.
-  election_stream_ = RandomStream(options_.random_key, Purpose("raft.election"),
-                                  start.incarnation.value());
+  election_stream_ =
+      RandomStream(options_.random_key, PurposeId("raft.election"),
+                   start.incarnation.value());
   if (!halted_) {
     status_.role = Role::kFollower;
-    committed_at_start_ = std::min(start.committed, durable_);
+    committed_at_start_ = std::min(start.committed, durable_index_);
     SetCommit(committed_at_start_, ready);
   }
   ArmElection(ready);
-  RememberDemotion(ready);
-  const bool forgets = loss_.HasEntropy(start.entropy);
-  if (start.meta.version == MetaVersion{0} || promised_ > log_.last() ||
+  ClearLossOnceDemoted(ready);
+  const bool forgets = loss_.MatchesBootEntropy(start.entropy);
+  if (start.meta.version == MetaVersion{0} || promised_log_end_ > log_.last() ||
       forgets || !members_kept) {
     PersistMeta(ready);
     truncate_version_ = meta_version_;
@@ -141,13 +144,13 @@ void Raft::OnStart(const Start& start, Ready& ready) {
 }
 
 void Raft::RecoverMeta(const Start& start) {
-  needed_meta_ = meta_version_ = start.meta.version;
-  durable_meta_ = start.meta.version;
+  required_meta_version_ = meta_version_ = start.meta.version;
+  durable_meta_version_ = start.meta.version;
   Membership first;
   first.voters.incoming = options_.members;
-  members_.Reset(LogIndex{0}, first);
-  const bool amnesia =
-      start.log.blank && !options_.bootstrap && !WR_MUTANT(kRaftWipedNodeVotes);
+  membership_log_.Reset(LogIndex{0}, first);
+  const bool amnesia = start.log.promises_unknown && !options_.bootstrap &&
+                       !WR_MUTANT(kRaftWipedNodeVotes);
   if (start.meta.bytes.empty()) {
     if (amnesia) {
       WR_MARK(kRaftForgot);
@@ -157,16 +160,16 @@ void Raft::RecoverMeta(const Start& start) {
     // The meta cell has a checksum, so invalid bytes here are a bug of this
     // code.
     Reader r(start.meta.bytes);
-    term_ = r.As<Term>();
-    voted_for_ = r.As<NodeId>();
-    promised_.term = r.As<Term>();
-    promised_.index = r.As<LogIndex>();
+    term_ = r.ReadId<Term>();
+    voted_for_ = r.ReadId<NodeId>();
+    promised_log_end_.term = r.ReadId<Term>();
+    promised_log_end_.index = r.ReadId<LogIndex>();
     loss_ = DataLoss::Decode(r.U64());
     for (std::size_t n = r.Count(3); n > 0; --n) {
-      const LogIndex index = r.As<LogIndex>();
+      const LogIndex index = r.ReadId<LogIndex>();
       Membership membership;
       WR_CHECK(DecodeMembership(r.Bytes(), &membership).ok());
-      if (index <= log_.base().index) members_.Reset(index, membership);
+      if (index <= log_.base().index) membership_log_.Reset(index, membership);
     }
     WR_CHECK(r.done());
     if (amnesia) RecoverOldCopy(start.entropy);
@@ -191,16 +194,16 @@ bool Raft::RecoverMembers(const Start& start) {
   Membership executed;
   const bool stale = log_.base().index == start.applied.index &&
                      DecodeMembership(start.config, &executed).ok() &&
-                     executed != members_.current();
+                     executed != membership_log_.current();
   if (stale) {
     WR_MARK(kRaftMembersOfState);
-    members_.Reset(log_.base().index, std::move(executed));
+    membership_log_.Reset(log_.base().index, std::move(executed));
   }
   for (const LogEntry& entry : start.log.entries) {
     Membership membership;
     if (entry.kind == EntryKind::kConfig &&
         DecodeMembership(entry.payload, &membership).ok()) {
-      members_.Append(entry.index, std::move(membership));
+      membership_log_.Append(entry.index, std::move(membership));
     }
   }
   return !stale;
@@ -220,14 +223,15 @@ LogPosition Raft::LastIntactPosition(const Start& start) const {
 void Raft::RecoverCorruptLog(const Start& start, Ready& ready) {
   if (start.log.state_lost) return RecoverLostState(start);
   // A short log is expected if an earlier start has already recorded a loss.
-  const bool recorded = loss_.happened() || promised_ > log_.last();
+  const bool recorded = loss_.happened() || promised_log_end_ > log_.last();
   const bool end_lost = start.log.end_lost ||
                         (!recorded && log_.last().index < start.known_durable);
   if (start.log.corrupt.empty() && !end_lost) return;
   WR_MARK(kRaftDamagedLog);
-  if (raft_.on_corrupt_entry == CorruptEntryRule::kHalt) halted_ = true;
-  const bool careless = raft_.on_corrupt_entry == CorruptEntryRule::kTruncate ||
-                        WR_MUTANT(kRaftTruncatesDamage);
+  if (raft_options_.on_corrupt_entry == CorruptEntryRule::kHalt) halted_ = true;
+  const bool careless =
+      raft_options_.on_corrupt_entry == CorruptEntryRule::kTruncate ||
+      WR_MUTANT(kRaftTruncatesDamage);
   if (end_lost && !careless) {
     // Rule 7: as after a lost disk, it is not known how much was promised.
     WR_MARK(kRaftForgot);
@@ -239,25 +243,25 @@ void Raft::RecoverCorruptLog(const Start& start, Ready& ready) {
   if (!careless) {
     // Rule 6: store how far the node had promised before the entries are
     // removed.
-    promised_ = std::max(promised_, LastIntactPosition(start));
+    promised_log_end_ = std::max(promised_log_end_, LastIntactPosition(start));
     truncate_after_ = good;
   } else {
     ready.truncate_after = good;
   }
   log_.TruncateAfter(good);
-  members_.TruncateAfter(good);
+  membership_log_.TruncateAfter(good);
 }
 
 // The data of the storage engine is lost, so this node needs a replica
 // snapshot. It drops its whole log, as rule 6 does with corrupt entries. It
-// keeps its vote and `promised_`.
+// keeps its vote and `promised_log_end_`.
 void Raft::RecoverLostState(const Start& start) {
-  promised_ = std::max(promised_, LastIntactPosition(start));
+  promised_log_end_ = std::max(promised_log_end_, LastIntactPosition(start));
   truncate_after_ = LogIndex{0};
   log_.Reset(RecoveredLog{});
   Membership first;
   first.voters.incoming = options_.members;
-  members_.Reset(LogIndex{0}, std::move(first));
+  membership_log_.Reset(LogIndex{0}, std::move(first));
 }
 
 void Raft::PersistMeta(Ready& ready) {
@@ -265,24 +269,25 @@ void Raft::PersistMeta(Ready& ready) {
   Writer w(&bytes);
   w.Id(term_);
   w.Id(voted_for_);
-  w.Id(promised_.term);
-  w.Id(promised_.index);
+  w.Id(promised_log_end_.term);
+  w.Id(promised_log_end_.index);
   w.U64(loss_.Encode());
   // Recovery needs only the membership at the base of the log. It finds later
   // ones in the log, or in the state (RecoverMembers). A list of all of them
   // would outgrow the meta cell.
-  w.Varint(intake_.installing() ? 2 : 1);
+  w.Varint(snapshot_download_.installing() ? 2 : 1);
   const auto put = [&w](LogIndex index, const Membership& membership) {
     w.Id(index);
     std::string encoded;
     EncodeMembership(membership, &encoded);
     w.Bytes(encoded);
   };
-  const auto& [since, at_base] = *members_.changes().begin();
+  const auto& [since, at_base] = *membership_log_.changes().begin();
   put(since, at_base);
-  if (intake_.installing()) put(intake_.at().index, install_members_);
+  if (snapshot_download_.installing())
+    put(snapshot_download_.position().index, snapshot_membership_);
   w.Flush();
-  needed_meta_ = ++meta_version_;
+  required_meta_version_ = ++meta_version_;
   const std::pair vote(term_, voted_for_);
   if (stored_vote_ != vote) vote_version_ = meta_version_;
   stored_vote_ = vote;
@@ -345,12 +350,12 @@ bool Raft::CheckMessageTerm(NodeId from, const Message& message, Ready& ready) {
   if (message.term == term_) return true;
   // A pre-vote only asks whether the sender could win an election. It and its
   // granted answer name a term that may never begin, so keep our term.
-  if (request != nullptr && request->pre) return true;
-  if (reply != nullptr && reply->pre && reply->granted) return true;
+  if (request != nullptr && request->is_pre_vote) return true;
+  if (reply != nullptr && reply->is_pre_vote && reply->granted) return true;
   // A node that recently got a message from a leader ignores vote requests
-  // (rule 4), unless the leader itself has asked for the election (`transfer`).
-  // Leases depend on this, too.
-  if (request != nullptr && !request->transfer && HeardLeaderRecently()) {
+  // (rule 4), unless the leader itself has asked for the election
+  // (`is_transfer`). Leases depend on this, too.
+  if (request != nullptr && !request->is_transfer && HeardLeaderRecently()) {
     return false;
   }
   const bool from_leader = std::holds_alternative<Append>(message.body) ||
@@ -368,7 +373,8 @@ void Raft::ReplyToStaleTerm(NodeId from, const Message& message, Ready& ready) {
     reply.hint = log_.last();
     Send(from, {term_, reply}, MetaPromise(), ready);
   } else if (const auto* request = std::get_if<VoteRequest>(&message.body)) {
-    Send(from, {term_, VoteReply{request->pre, false}}, MetaPromise(), ready);
+    Send(from, {term_, VoteReply{request->is_pre_vote, false}}, MetaPromise(),
+         ready);
   } else if (leads() && std::holds_alternative<AppendReply>(message.body)) {
     WR_MARK(kRaftLateAnswer);
   }
@@ -385,7 +391,7 @@ void Raft::BecomeFollower(Term term, NodeId leader, Ready& ready) {
     PersistMeta(ready);
   }
   if (led) WR_MARK(kRaftStepsDown);
-  status_.role = Contains(members_.current().learners, options_.self)
+  status_.role = Contains(membership_log_.current().learners, options_.self)
                      ? Role::kLearner
                      : Role::kFollower;
   status_.leader = leader;
@@ -395,8 +401,8 @@ void Raft::BecomeFollower(Term term, NodeId leader, Ready& ready) {
   votes_to_restore_.clear();
   transfer_to_ = kNoNode;
   if (new_term || led) ForgetLeader(ready);
-  Disarm(kHeartbeat, ready);
-  Disarm(kTransfer, ready);
+  DisarmTimer(kHeartbeat, ready);
+  DisarmTimer(kTransfer, ready);
   // A follower restarts its election timer only when it gets a message from a
   // leader or grants a vote. Otherwise a candidate whose log is too old could
   // delay all other candidates forever.
@@ -406,9 +412,9 @@ void Raft::BecomeFollower(Term term, NodeId leader, Ready& ready) {
 // Resets everything that was learned from, or requested of, the previous
 // leader.
 void Raft::ForgetLeader(Ready& ready) {
-  matched_ = commit_;
-  leader_commit_ = requested_commit_ = commit_;
-  round_seen_ = 0;
+  match_index_ = commit_index_;
+  leader_commit_ = requested_commit_ = commit_index_;
+  last_seen_round_ = 0;
   fresh_at_ = -1;
   for (const ReadIndexWait& wait : read_index_waits_) {
     Refuse(wait.ticket, Outcome::kNotLeader, ready);
@@ -422,28 +428,28 @@ void Raft::BecomeLeader(Ready& ready) {
   status_.role = Role::kLeader;
   status_.leader = options_.self;
   progress_.clear();
-  for (NodeId node : members_.current().All()) {
+  for (NodeId node : membership_log_.current().All()) {
     if (node == options_.self) continue;
     progress_[node].next = log_.last().index.next();
     progress_[node].recently_active = true;
   }
   ResetDurableHistory();
-  round_ = 0;
+  read_round_ = 0;
   round_sent_at_.clear();
   lease_until_ = 0;
   transfer_to_ = kNoNode;
   change_ticket_ = Ticket{0};
   AppendEntry(EntryKind::kNoop, {}, ready);
-  term_start_ = log_.last().index;
+  term_start_index_ = log_.last().index;
   if (loss_.happened()) {
     // This node leads, so its log is now the valid one, even if it had lost
     // data.
     loss_ = {};
     PersistMeta(ready);
   }
-  Arm(kHeartbeat, raft_.heartbeat, ready);
-  Arm(kElection, raft_.election.high, ready);
-  ShipAll(ready);
+  ArmTimer(kHeartbeat, raft_options_.heartbeat, ready);
+  ArmTimer(kElection, raft_options_.election.high, ready);
+  BroadcastAppend(ready);
   AdvanceCommit(ready);
 }
 
@@ -473,40 +479,40 @@ void Raft::OnTimer(const Timer& timer, Ready& ready) {
 
 void Raft::OnDurable(const Durable& durable, Ready& ready) {
   sync_stall_checks_ = 0;
-  durable_ = std::min(durable.log.index, log_.last().index);
-  durable_meta_ = durable.meta;
-  if (truncate_after_ && durable_meta_ >= truncate_version_) {
-    // `promised_` is durable, so the corrupt tail can be removed now.
+  durable_index_ = std::min(durable.log.index, log_.last().index);
+  durable_meta_version_ = durable.meta;
+  if (truncate_after_ && durable_meta_version_ >= truncate_version_) {
+    // `promised_log_end_` is durable, so the corrupt tail can be removed now.
     ready.truncate_after = *truncate_after_;
     truncate_after_.reset();
   }
-  if (promised_ != LogPosition{} && log_.last() >= promised_ &&
-      durable_ == log_.last().index) {
+  if (promised_log_end_ != LogPosition{} && log_.last() >= promised_log_end_ &&
+      durable_index_ == log_.last().index) {
     WR_MARK(kRaftRepaired);
-    promised_ = {};
+    promised_log_end_ = {};
     PersistMeta(ready);
   }
   if (status_.role == Role::kCandidate) CountVotes(ready);
   if (leads()) {
     AdvanceCommit(ready);
   } else {
-    AdvanceFollower(ready);
+    AdvanceFollowerCommit(ready);
   }
 }
 
 void Raft::OnCheckpointed(const Checkpointed& checkpointed, Ready& ready) {
-  const LogIndex index = DropIndex(checkpointed, raft_.keep_entries,
-                                   log_.last().index, &progress_);
+  const LogIndex index = DroppablePrefixEnd(
+      checkpointed, raft_options_.keep_entries, log_.last().index, &progress_);
   if (index <= log_.base().index || index > log_.last().index) return;
-  WR_CHECK(index <= commit_);
+  WR_CHECK(index <= commit_index_);
   const LogPosition upto{log_.TermAt(index), index};
-  members_.DropPrefix(index);
+  membership_log_.DropPrefix(index);
   log_.DropPrefix(upto);
   // Store the membership at the new base. No message depends on that. If
   // heartbeats waited for it, a busy disk would cause elections.
-  const MetaVersion needed = needed_meta_;
+  const MetaVersion needed = required_meta_version_;
   PersistMeta(ready);
-  needed_meta_ = needed;
+  required_meta_version_ = needed;
   ready.drop_prefix = upto;
   WR_MARK(kRaftLogTruncated);
 }
@@ -527,7 +533,7 @@ void Raft::Refuse(Ticket ticket, Outcome outcome, Ready& ready) const {
   Reply& reply = ready.replies.emplace_back();
   reply.ticket = ticket;
   reply.reply.outcome = outcome;
-  if (status_.leader != options_.self) reply.reply.hint = status_.leader;
+  if (status_.leader != options_.self) reply.reply.leader_hint = status_.leader;
 }
 
 void Raft::FailPending(Ready& ready) {
@@ -545,25 +551,27 @@ void Raft::FailPending(Ready& ready) {
 }
 
 void Raft::UpdateStatus() {
-  const bool changed = status_.voters_version != members_.version();
+  const bool changed = status_.voters_version != membership_log_.version();
   // MayBeNeededAsCandidate depends only on the membership, and on which of its
   // changes are committed.
-  if (changed || !status_.settled) status_.voter = MayBeNeededAsCandidate();
-  status_.lost_data = loss_.happened() || promised_ > log_.last();
+  if (changed || !status_.membership_settled)
+    status_.voter = MayBeNeededAsCandidate();
+  status_.lost_data = loss_.happened() || promised_log_end_ > log_.last();
   status_.term = term_;
   status_.voted_for = voted_for_;
   status_.heard_leader_at = heard_leader_at_;
-  status_.settled = members_.current_index() <= commit_ && !voters().joint();
-  status_.last = log_.last();
-  status_.commit = commit_;
+  status_.membership_settled =
+      membership_log_.current_index() <= commit_index_ && !voters().joint();
+  status_.last_log = log_.last();
+  status_.commit = commit_index_;
   if (changed) {
-    status_.voters_version = members_.version();
+    status_.voters_version = membership_log_.version();
     const VoterSets& sets = voters();
     status_.voters = sets.joint() ? sets.outgoing : sets.incoming;
     status_.voters_next = sets.joint() ? sets.incoming : std::vector<NodeId>{};
     status_.learners.clear();
     status_.demoted.clear();
-    const Membership& now = members_.current();
+    const Membership& now = membership_log_.current();
     for (const NodeId node : now.learners) {
       const bool lost = now.demoted.contains(node);
       (lost ? status_.demoted : status_.learners).push_back(node);

@@ -21,8 +21,8 @@
 //     one voter uses a joint configuration, or is refused without the option
 //     `joint_membership` (dissertation, 4.1 to 4.3).
 //  6. A corrupt entry may have been acknowledged. The node stores how far it
-//     had acknowledged (`promised_`), and votes only for logs that reach at
-//     least as far (FAST'18 protocol-aware recovery). Until its log is
+//     had acknowledged (`promised_log_end_`), and votes only for logs that
+//     reach at least as far (FAST'18 protocol-aware recovery). Until its log is
 //     repaired, its vote for itself does not count: it needs a majority of the
 //     other voters.
 //  7. A node that has lost its disk does not vote. It draws a random number
@@ -93,14 +93,14 @@ class Raft : public Replicator {
 
   // For tests and oracles.
   const LogView& log() const { return log_; }
-  const Membership& membership() const { return members_.current(); }
+  const Membership& membership() const { return membership_log_.current(); }
   const std::map<NodeId, Progress>& progress() const { return progress_; }
 
  private:
   struct PendingWrite {
     Ticket ticket;
-    LogPosition at;
-    wire::WriteLevel asked;
+    LogPosition position;
+    wire::WriteLevel requested_level;
     Nanos since = 0;  // monotonic time of submission
   };
   // A read that waits for a round. It comes from a client, or from a follower
@@ -108,9 +108,9 @@ class Raft : public Replicator {
   struct PendingRead {
     Ticket ticket;  // 0: asked by `follower`
     NodeId follower;
-    std::uint64_t id = 0;  // id of the follower's request
-    std::uint64_t round = 0;
-    LogIndex commit;  // the commit index when the read arrived
+    std::uint64_t request_id = 0;  // id of the follower's request
+    std::uint64_t read_round = 0;
+    LogIndex read_index;  // the commit index when the read arrived
   };
   // At a follower: a read that waits for the response to its ReadIndexRequest.
   struct ReadIndexWait {
@@ -163,24 +163,26 @@ class Raft : public Replicator {
   bool BlockedByOldCopies() const;
   bool MayBeNeededAsCandidate() const;
   // A candidate's log must reach at least this far to get this node's vote.
-  LogPosition VoteFloor() const { return std::max(log_.last(), promised_); }
+  LogPosition MinLogForVote() const {
+    return std::max(log_.last(), promised_log_end_);
+  }
   bool HeardLeaderRecently() const;
   void ArmElection(Ready& ready);
   void CheckQuorum(Ready& ready);
   void CheckApplyProgress(Ready& ready);
   bool DiskHangs() const;
   void SetApplied(LogIndex applied) {
-    applied_ = applied;
+    applied_index_ = applied;
     apply_stall_checks_ = 0;
   }
 
   // append.cc: the leader's side of replication.
   void OnSubmit(const Submit& submit, Ready& ready);
   void AppendEntry(EntryKind kind, SharedBytes payload, Ready& ready);
-  void ShipAll(Ready& ready);
-  void Ship(NodeId to, Progress& progress, bool probe, Ready& ready);
+  void BroadcastAppend(Ready& ready);
+  void ReplicateTo(NodeId to, Progress& progress, bool probe, Ready& ready);
   void SendEntries(NodeId to, LogIndex before, LogIndex upto, Ready& ready);
-  void OnFetched(const Fetched& fetched, Ready& ready);
+  void OnFetched(const EntriesFetched& fetched, Ready& ready);
   void OnHeartbeat(Ready& ready);
   void OnAppendReply(NodeId from, const AppendReply& reply, Ready& ready);
   static void RecordReply(const AppendReply& reply, Progress* sender);
@@ -188,9 +190,9 @@ class Raft : public Replicator {
   // The index up to which a quorum of voters holds the log.
   LogIndex QuorumMatchIndex() const;
   void SetCommit(LogIndex commit, Ready& ready);
-  void ReleaseWrites(Ready& ready);
+  void ReplyToCommittedWrites(Ready& ready);
   bool DeliveredLevel(const PendingWrite& write, wire::WriteLevel* out) const;
-  LogIndex MatchOf(NodeId node) const;
+  LogIndex MatchIndexOf(NodeId node) const;
   bool CommittedInTerm() const;
 
   // witness.cc: rule 10.
@@ -220,17 +222,17 @@ class Raft : public Replicator {
   bool ConflictsWithApplied(const Append& append) const;
   void AcceptEntries(const Append& append, Ready& ready);
   void TruncateAfter(LogIndex after, Ready& ready);
-  void AdvanceFollower(Ready& ready);
+  void AdvanceFollowerCommit(Ready& ready);
   void SendAppendReply(NodeId to, LogIndex match, Promise promise,
                        Ready& ready);
 
   // reads.cc.
   void SubmitRead(const Submit& submit, Ready& ready);
   void QueueRead(PendingRead read, Ready& ready);
-  void StartRound(Ready& ready);
-  std::uint64_t ConfirmedRound() const;
+  void StartReadRound(Ready& ready);
+  std::uint64_t ConfirmedReadRound() const;
   void RenewLease(std::uint64_t responded);
-  void ReleaseReads(Ready& ready);
+  void ServeConfirmedReads(Ready& ready);
   bool HasValidLease() const;
   void OnReadDone(const ReadDone& done, Ready& ready);
   void RequestCommitIndex(LogIndex index, Ready& ready);
@@ -244,12 +246,12 @@ class Raft : public Replicator {
   void StartSnapshot(NodeId to, Ready& ready);
   void OnSnapshotPart(const SnapshotPart& part, Ready& ready);
   void OnSnapshotReply(NodeId from, const SnapshotReply& reply, Ready& ready);
-  bool AlreadyHolds(LogPosition at, Ready& ready);
+  bool SkipSnapshotIfHeld(LogPosition at, Ready& ready);
   void OnSnapshotChunk(NodeId from, const SnapshotChunk& chunk, Ready& ready);
   // Tells `to` how many bytes of the snapshot at `at` are stored here.
   void SendSnapshotReply(NodeId to, LogPosition at, Ready& ready);
-  void OnStored(const SnapshotStored& stored, Ready& ready);
-  void OnInstalled(const SnapshotInstalled& installed, Ready& ready);
+  void OnSnapshotStored(const SnapshotStored& stored, Ready& ready);
+  void OnSnapshotInstalled(const SnapshotInstalled& installed, Ready& ready);
 
   // change.cc: membership and leadership transfer.
   void OnChangeMembers(const ChangeMembers& change, Ready& ready);
@@ -260,8 +262,8 @@ class Raft : public Replicator {
   Membership RequestedMembership(const ChangeMembers& change) const;
   void ProposeMembership(Membership next, Ready& ready);
   void OnMembershipChanged(Ready& ready);
-  void RememberDemotion(Ready& ready);
-  void AfterCommit(Ready& ready);
+  void ClearLossOnceDemoted(Ready& ready);
+  void OnMembershipCommitted(Ready& ready);
   void AdvanceMembership(Ready& ready);
   void OnTransfer(const TransferLeadership& transfer, Ready& ready);
   void ContinueTransfer(Ready& ready);
@@ -272,41 +274,43 @@ class Raft : public Replicator {
   void FailPending(Ready& ready);
   void UpdateStatus();
   bool leads() const { return status_.role == Role::kLeader; }
-  bool is_stopped() const { return latched_ || halted_; }
-  const VoterSets& voters() const { return members_.current().voters; }
-  Promise MetaPromise() const { return {{}, needed_meta_, {}}; }
+  bool is_stopped() const { return log_failed_ || halted_; }
+  const VoterSets& voters() const { return membership_log_.current().voters; }
+  Promise MetaPromise() const { return {{}, required_meta_version_, {}}; }
 
   const ReplicationOptions options_;
-  const RaftOptions& raft_;
+  const RaftOptions& raft_options_;
   const NodeId witness_;  // 0: none
   const Capabilities capabilities_;
   Status status_;
-  Now now_;  // time of the current input
+  ClockReadings now_;  // time of the current input
 
   // State that is stored on disk, in the meta cell.
   Term term_;
   NodeId voted_for_;
-  LogPosition promised_;  // rule 6: acknowledged, but perhaps lost since
-  DataLoss loss_;         // rules 7 and 9
+  // Rule 6: acknowledged, but perhaps lost since.
+  LogPosition promised_log_end_;
+  DataLoss loss_;  // rules 7 and 9
   MetaVersion meta_version_;
   // Messages wait for this version. Later ones only record a shorter log.
-  MetaVersion needed_meta_;
-  MetaVersion durable_meta_;
+  MetaVersion required_meta_version_;
+  MetaVersion durable_meta_version_;
   // The last stored term and vote, and the first meta version that holds them.
   std::pair<Term, NodeId> stored_vote_;
   MetaVersion vote_version_;
 
   LogView log_;
-  MembershipLog members_;
-  LogIndex durable_;
-  LogIndex applied_;
-  LogIndex commit_;
+  MembershipLog membership_log_;
+  LogIndex durable_index_;
+  LogIndex applied_index_;
+  LogIndex commit_index_;
   // Local reads wait until the log is executed up to here, so that after a
   // restart they see all entries that the node knows to be committed.
   LogIndex committed_at_start_;
-  bool latched_ = false;  // the log store failed
-  bool halted_ = false;   // the log is corrupt, or contradicts the leader's
-  // Index after which the corrupt log is truncated once `promised_` is durable.
+  bool log_failed_ = false;  // the log store failed
+  bool halted_ = false;      // the log is corrupt, or contradicts the leader's
+  // Index after which the corrupt log is truncated once `promised_log_end_` is
+  // durable.
   std::optional<LogIndex> truncate_after_;
   MetaVersion truncate_version_;
 
@@ -330,9 +334,10 @@ class Raft : public Replicator {
   // Leader.
   std::map<NodeId, Progress> progress_;
   Broadcast broadcast_;
-  LogIndex term_start_;  // the no-op that opened this term
-  // Rule 10: the value of `durable_` at each recent heartbeat, oldest first.
-  // The oldest is about one election timeout old. Empty without a witness.
+  LogIndex term_start_index_;  // the no-op that opened this term
+  // Rule 10: the value of `durable_index_` at each recent heartbeat, oldest
+  // first. The oldest is about one election timeout old. Empty without a
+  // witness.
   std::deque<LogIndex> durable_history_;
   // Rule 11: spare voters get entries up to here. Unset outside a period.
   std::optional<LogIndex> spare_send_limit_;
@@ -340,7 +345,7 @@ class Raft : public Replicator {
   std::map<NodeId, std::uint64_t> votes_to_restore_;
   FlatQueue<PendingWrite> writes_;
   FlatQueue<PendingRead> reads_;
-  std::uint64_t round_ = 0;
+  std::uint64_t read_round_ = 0;
   // Send time of each round that still lacks a quorum of responses.
   std::map<std::uint64_t, Nanos> round_sent_at_;
   Nanos lease_until_ = 0;
@@ -353,19 +358,20 @@ class Raft : public Replicator {
 
   // Follower.
   // The log agrees with that of this term's leader up to here.
-  LogIndex matched_;
+  LogIndex match_index_;
   LogIndex leader_commit_;
   // The highest index that RequestCommitIndex asked about.
   LogIndex requested_commit_;
-  std::uint64_t round_seen_ = 0;
+  std::uint64_t last_seen_round_ = 0;
   std::deque<ReadIndexWait> read_index_waits_;
   std::uint64_t read_index_id_ = 0;
   // For reads at level `bounded`: the log up to `fresh_index_` has all entries
   // that were committed before the time `fresh_at_` (-1: unknown).
   Nanos fresh_at_ = -1;
   LogIndex fresh_index_;
-  SnapshotIntake intake_;
-  Membership install_members_;  // valid while intake_.installing()
+  SnapshotDownload snapshot_download_;
+  // Valid while snapshot_download_.installing().
+  Membership snapshot_membership_;
 };
 
 }  // namespace wringer::replication::raft

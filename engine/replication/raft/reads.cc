@@ -38,7 +38,7 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
       return;
     case ReadLevelKind::kBounded:
       if (leads()) break;
-      if (fresh_at_ >= 0 && now_.monotonic - fresh_at_ <= level.bound) {
+      if (fresh_at_ >= 0 && now_.monotonic - fresh_at_ <= level.max_staleness) {
         ready.reads.push_back({ticket, fresh_index_, level, false});
       } else {
         RequestReadIndex(ticket, level, ready);
@@ -56,7 +56,7 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
       // This leader has asked another node to take over. That node may lead
       // already, even if no fault has happened, so use a round.
       if (transfer_term_ == term_) break;
-      ready.reads.push_back({ticket, commit_, level, false});
+      ready.reads.push_back({ticket, commit_index_, level, false});
       return;
     case ReadLevelKind::kLease:
       if (!leads()) {
@@ -65,7 +65,7 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
       }
       if (HasValidLease() && CommittedInTerm()) {
         WR_MARK(kRaftLeaseRead);
-        ready.reads.push_back({ticket, commit_, level, true});
+        ready.reads.push_back({ticket, commit_index_, level, true});
         return;
       }
       break;  // no lease: use a round
@@ -76,32 +76,34 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
     RequestReadIndex(ticket, level, ready);
     return;
   }
-  QueueRead({ticket, kNoNode, 0, 0, commit_}, ready);
+  QueueRead({ticket, kNoNode, 0, 0, commit_index_}, ready);
 }
 
 void Raft::QueueRead(PendingRead read, Ready& ready) {
   // Only a round sent after the read arrived can prove that the read is fresh.
   // One round runs at a time; reads that arrive meanwhile share the next one.
-  read.round = WR_MUTANT(kRaftReadsOnOldRound) ? ConfirmedRound() : round_ + 1;
+  read.read_round =
+      WR_MUTANT(kRaftReadsOnOldRound) ? ConfirmedReadRound() : read_round_ + 1;
   reads_.push_back(read);
-  if (ConfirmedRound() >= round_) StartRound(ready);
+  if (ConfirmedReadRound() >= read_round_) StartReadRound(ready);
 }
 
-void Raft::StartRound(Ready& ready) {
-  ++round_;
-  round_sent_at_[round_] = now_.monotonic;
+void Raft::StartReadRound(Ready& ready) {
+  ++read_round_;
+  round_sent_at_[read_round_] = now_.monotonic;
   for (auto& [node, progress] : progress_) {
     if (!voters().Includes(node)) continue;
-    Ship(node, progress, /*probe=*/true, ready);
+    ReplicateTo(node, progress, /*probe=*/true, ready);
   }
-  ReleaseReads(ready);
+  ServeConfirmedReads(ready);
 }
 
-std::uint64_t Raft::ConfirmedRound() const {
+std::uint64_t Raft::ConfirmedReadRound() const {
   return QuorumValue<std::uint64_t>(voters(), [this](NodeId node) {
-    if (node == options_.self) return round_;
+    if (node == options_.self) return read_round_;
     const auto it = progress_.find(node);
-    return it == progress_.end() ? std::uint64_t{0} : it->second.round;
+    return it == progress_.end() ? std::uint64_t{0}
+                                 : it->second.acked_read_round;
   });
 }
 
@@ -114,8 +116,8 @@ void Raft::RenewLease(std::uint64_t responded) {
   Nanos from = it->second;
   if (WR_MUTANT(kLeaseFromReceipt)) from = now_.monotonic;
   if (WR_MUTANT(kLeaseOnWallClock)) from = now_.wall;
-  const Nanos lease = raft_.lease_reads ? raft_.lease : 0;
-  const Nanos margin = lease / 1'000'000 * 2 * raft_.drift_bound + 1;
+  const Nanos lease = raft_options_.lease_reads ? raft_options_.lease : 0;
+  const Nanos margin = lease / 1'000'000 * 2 * raft_options_.drift_bound + 1;
   if (transfer_term_ != term_ || WR_MUTANT(kRaftTransferKeepsLease)) {
     lease_until_ = std::max(lease_until_, from + lease - margin);
   }
@@ -123,7 +125,7 @@ void Raft::RenewLease(std::uint64_t responded) {
 }
 
 bool Raft::HasValidLease() const {
-  if (!raft_.lease_reads || !leads()) return false;
+  if (!raft_options_.lease_reads || !leads()) return false;
   if (transfer_to_ != kNoNode && !WR_MUTANT(kRaftTransferKeepsLease)) {
     return false;
   }
@@ -132,28 +134,29 @@ bool Raft::HasValidLease() const {
   return now < lease_until_;
 }
 
-void Raft::ReleaseReads(Ready& ready) {
+void Raft::ServeConfirmedReads(Ready& ready) {
   // Nothing to do if no read is waiting and all rounds were answered.
   if (reads_.empty() && round_sent_at_.empty()) return;
-  const std::uint64_t responded = ConfirmedRound();
+  const std::uint64_t responded = ConfirmedReadRound();
   RenewLease(responded);
   // Until an entry of this term has committed, the leader does not know which
   // entries are committed (section 8).
   const bool knows = CommittedInTerm() || WR_MUTANT(kRaftReadsBeforeCommit);
-  while (knows && !reads_.empty() && reads_.front().round <= responded) {
+  while (knows && !reads_.empty() && reads_.front().read_round <= responded) {
     const PendingRead read = reads_.front();
     reads_.pop_front();
     const LogIndex index =
-        WR_MUTANT(kRaftReadsBeforeCommit) ? read.commit : commit_;
+        WR_MUTANT(kRaftReadsBeforeCommit) ? read.read_index : commit_index_;
     if (read.ticket != Ticket{0}) {
       ready.reads.push_back(
           {read.ticket, index, {ReadLevelKind::kStrong, 0}, false});
     } else {
-      Send(read.follower, {term_, ReadIndexReply{read.id, true, index}}, {},
-           ready);
+      Send(read.follower, {term_, ReadIndexReply{read.request_id, true, index}},
+           {}, ready);
     }
   }
-  if (!reads_.empty() && responded >= round_ && knows) StartRound(ready);
+  if (!reads_.empty() && responded >= read_round_ && knows)
+    StartReadRound(ready);
 }
 
 void Raft::OnReadDone(const ReadDone& done, Ready& ready) {
@@ -161,7 +164,7 @@ void Raft::OnReadDone(const ReadDone& done, Ready& ready) {
   // read, so check the lease again.
   ReadConfirmation verdict{done.ticket, HasValidLease(), status_.leader};
   if (!verdict.ok) WR_MARK(kRaftLeaseLostWhileReading);
-  ready.verdicts.push_back(verdict);
+  ready.read_confirmations.push_back(verdict);
 }
 
 void Raft::RequestReadIndex(Ticket ticket, ReadLevel level, Ready& ready) {
@@ -196,7 +199,7 @@ void Raft::ExpireReadIndexWaits(Ready& ready) {
 // send heartbeats at once. The reply to the request is not needed.
 void Raft::RequestCommitIndex(LogIndex index, Ready& ready) {
   if (leads() || status_.leader == kNoNode ||
-      index <= std::max({commit_, leader_commit_, requested_commit_})) {
+      index <= std::max({commit_index_, leader_commit_, requested_commit_})) {
     return;
   }
   requested_commit_ = index;
@@ -213,9 +216,9 @@ void Raft::OnReadIndexRequest(NodeId from, const ReadIndexRequest& request,
   // Rounds go to voters only, but a learner also needs the commit index.
   const auto learner = progress_.find(from);
   if (learner != progress_.end() && !voters().Includes(from)) {
-    Ship(from, learner->second, /*probe=*/true, ready);
+    ReplicateTo(from, learner->second, /*probe=*/true, ready);
   }
-  QueueRead({Ticket{0}, from, request.id, 0, commit_}, ready);
+  QueueRead({Ticket{0}, from, request.id, 0, commit_index_}, ready);
 }
 
 void Raft::OnReadIndexReply(const ReadIndexReply& reply, Ready& ready) {

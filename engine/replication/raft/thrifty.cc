@@ -19,25 +19,25 @@ void Raft::BeginThriftyPeriod(Ready& ready) {
     if (voters().Includes(node)) longest.push_back(node);
   }
   std::stable_sort(longest.begin(), longest.end(), [this](NodeId a, NodeId b) {
-    return MatchOf(a) > MatchOf(b);
+    return MatchIndexOf(a) > MatchIndexOf(b);
   });
   std::set<NodeId> needed = {options_.self};
   if (HasQuorum(voters(), needed)) return;
   for (const NodeId node : longest) {
-    progress_[node].spare = HasQuorum(voters(), needed);
+    progress_[node].is_spare_voter = HasQuorum(voters(), needed);
     needed.insert(node);
   }
   spare_send_limit_ = log_.last().index;
-  Arm(kThrifty, raft_.thrifty, ready);
+  ArmTimer(kThrifty, raft_options_.thrifty, ready);
 }
 
 void Raft::EndThriftyPeriod(Ready& ready) {
   const bool held_back = spare_send_limit_ < log_.last().index;
   spare_send_limit_.reset();
-  for (auto& [node, progress] : progress_) progress.spare = false;
+  for (auto& [node, progress] : progress_) progress.is_spare_voter = false;
   if (!leads() || !held_back) return;
   WR_MARK(kRaftSpareServed);
-  ShipAll(ready);
+  BroadcastAppend(ready);
   BeginThriftyPeriod(ready);
 }
 

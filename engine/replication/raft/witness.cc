@@ -9,7 +9,7 @@ namespace wringer::replication::raft {
 
 LogIndex Raft::WitnessSendLimit() const {
   if (WR_MUTANT(kRaftWitnessAhead)) return log_.last().index;
-  LogIndex end = durable_;
+  LogIndex end = durable_index_;
   for (const auto& [node, progress] : progress_) {
     const bool waits =
         node != witness_ && voters().Includes(node) && IsKeepingUp(progress);
@@ -34,20 +34,20 @@ void Raft::ShipToWitness(Ready& ready) {
   WR_CHECK(leads());
   const auto it = progress_.find(witness_);
   if (it == progress_.end()) return;
-  Ship(witness_, it->second, /*probe=*/false, ready);
+  ReplicateTo(witness_, it->second, /*probe=*/false, ready);
 }
 
 void Raft::ResetDurableHistory() {
   durable_history_.clear();
   if (witness_ == kNoNode) return;
-  durable_history_.resize(
-      std::size_t(std::max<Nanos>(2, raft_.election.low / raft_.heartbeat)));
+  durable_history_.resize(std::size_t(std::max<Nanos>(
+      2, raft_options_.election.low / raft_options_.heartbeat)));
 }
 
 void Raft::SampleDurableIndex() {
   if (durable_history_.empty()) return;
   durable_history_.pop_front();
-  durable_history_.push_back(durable_);
+  durable_history_.push_back(durable_index_);
 }
 
 }  // namespace wringer::replication::raft

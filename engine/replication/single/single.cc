@@ -34,18 +34,18 @@ Capabilities SingleCapabilities(const ReplicationOptions& options) {
   c.read_levels = {ReadLevelKind::kLocal, ReadLevelKind::kSession,
                    ReadLevelKind::kBounded, ReadLevelKind::kLeader,
                    ReadLevelKind::kStrong};
-  c.default_write.kind = options.durable_level;
-  c.default_read.kind = ReadLevelKind::kStrong;
+  c.default_write_level.kind = options.durable_level;
+  c.default_read_level.kind = ReadLevelKind::kStrong;
   return c;
 }
 
-Single::Single(const ReplicationOptions& options)
+SingleNodeReplicator::SingleNodeReplicator(const ReplicationOptions& options)
     : capabilities_(SingleCapabilities(options)) {
   status_.leader = options.self;
   status_.voters = {options.self};
 }
 
-void Single::Step(const Input& input, Ready& ready) {
+void SingleNodeReplicator::Step(const Input& input, Ready& ready) {
   if (const auto* start = std::get_if<Start>(&input.body)) {
     return OnStart(*start, ready);
   }
@@ -73,12 +73,12 @@ void Single::Step(const Input& input, Ready& ready) {
   // replicas.
 }
 
-void Single::OnStart(const Start& start, Ready& ready) {
+void SingleNodeReplicator::OnStart(const Start& start, Ready& ready) {
   WR_CHECK(status_.role == Role::kStarting);
   const LogPosition last = start.log.entries.empty()
                                ? start.log.base
                                : start.log.entries.back().position();
-  status_.last = last;
+  status_.last_log = last;
   status_.term = std::max(Term{start.incarnation.value()}, last.term);
   // Corruption that a checkpoint covers is harmless. Other corruption may have
   // destroyed an acknowledged write, and there is no other copy, so refuse to
@@ -91,7 +91,7 @@ void Single::OnStart(const Start& start, Ready& ready) {
   Commit(last.index, ready);
 }
 
-void Single::OnSubmit(const Submit& submit, Ready& ready) {
+void SingleNodeReplicator::OnSubmit(const Submit& submit, Ready& ready) {
   const wire::ClientRequest& request = submit.request;
   if (halted_) return Refuse(submit.ticket, Outcome::kUnavailable, ready);
   // Only the replica itself submits kExpire, kPurge and kFormat, so they are
@@ -110,17 +110,17 @@ void Single::OnSubmit(const Submit& submit, Ready& ready) {
   const LogIndex at_least =
       level == ReadLevelKind::kLocal ? LogIndex{} : status_.commit;
   ready.reads.push_back({.ticket = submit.ticket,
-                         .at_least = at_least,
-                         .delivered = request.read_level});
+                         .read_index = at_least,
+                         .delivered_level = request.read_level});
 }
 
-void Single::Write(const Submit& submit, Ready& ready) {
+void SingleNodeReplicator::Write(const Submit& submit, Ready& ready) {
   const WriteLevelKind level = submit.request.write_level.kind;
   if (!absl::c_linear_search(capabilities_.write_levels, level)) {
     return Refuse(submit.ticket, Outcome::kUnsupported, ready);
   }
-  const LogPosition at{status_.term, status_.last.index.next()};
-  status_.last = at;
+  const LogPosition at{status_.term, status_.last_log.index.next()};
+  status_.last_log = at;
   ready.append.push_back({.term = at.term,
                           .index = at.index,
                           .kind = EntryKind::kCommand,
@@ -128,28 +128,29 @@ void Single::Write(const Submit& submit, Ready& ready) {
   // The mutant commits the entry before it is durable.
   const bool at_once =
       level == WriteLevelKind::kMem || WR_MUTANT(kSingleCountsUnsyncedSelf);
-  ready.after_apply.push_back(
+  ready.replies_after_apply.push_back(
       {.ticket = submit.ticket,
-       .at = at,
-       .delivered = submit.request.write_level,
+       .position = at,
+       .delivered_level = submit.request.write_level,
        .promise = {
            .log = at_once ? LogPosition{} : at, .meta = {}, .merge = {}}});
   if (at_once) Commit(at.index, ready);
 }
 
-void Single::OnDurable(const Durable& durable, Ready& ready) {
+void SingleNodeReplicator::OnDurable(const Durable& durable, Ready& ready) {
   if (halted_) return;
-  WR_CHECK(durable.log.index <= status_.last.index);
+  WR_CHECK(durable.log.index <= status_.last_log.index);
   Commit(durable.log.index, ready);
 }
 
-void Single::Commit(LogIndex upto, Ready& ready) {
+void SingleNodeReplicator::Commit(LogIndex upto, Ready& ready) {
   if (upto <= status_.commit) return;
   status_.commit = upto;
   ready.commit = upto;
 }
 
-void Single::Refuse(Ticket ticket, Outcome outcome, Ready& ready) const {
+void SingleNodeReplicator::Refuse(Ticket ticket, Outcome outcome,
+                                  Ready& ready) const {
   Reply reply;
   reply.ticket = ticket;
   reply.reply.outcome = outcome;

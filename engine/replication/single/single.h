@@ -24,9 +24,9 @@ namespace wringer::replication::single {
 
 Capabilities SingleCapabilities(const ReplicationOptions& options);
 
-class Single final : public Replicator {
+class SingleNodeReplicator final : public Replicator {
  public:
-  explicit Single(const ReplicationOptions& options);
+  explicit SingleNodeReplicator(const ReplicationOptions& options);
 
   void Step(const Input& input, Ready& ready) override;
   const Status& status() const override { return status_; }

@@ -42,7 +42,7 @@ absl::Status RecreateEmptyDir(const std::string& dir) {
   std::error_code error;
   fs::remove_all(dir, error);
   if (!error) fs::create_directory(dir, error);
-  return error ? posix::ErrorOf(error.value(), dir) : absl::OkStatus();
+  return error ? posix::StatusFromErrno(error.value(), dir) : absl::OkStatus();
 }
 
 // A new file of the backup. Its methods may yield.
@@ -54,7 +54,8 @@ class File {
   absl::Status Create() {
     return RunOnDiskThread(world_, [this] {
       fd_.emplace(posix::OpenFile(path_, O_WRONLY | O_CREAT | O_EXCL));
-      return fd_->ok() ? absl::OkStatus() : posix::ErrorOf(errno, path_);
+      return fd_->ok() ? absl::OkStatus()
+                       : posix::StatusFromErrno(errno, path_);
     });
   }
   // Fails if less than `keep` bytes of the disk are free.
@@ -83,7 +84,7 @@ class File {
 std::string ManifestOf(const WrittenData& data, const WrittenData& keys,
                        const BackupPosition& place,
                        const BackupPosition& after) {
-  const bool whole = after.entries.empty();
+  const bool whole = after.index_by_group.empty();
   return absl::StrCat(
       "format = ", whole ? 1 : 2, "\nkeys = ", data.keys,
       "\nbytes = ", data.bytes, "\ncrc32c = ", data.crc,
@@ -116,15 +117,16 @@ absl::Status WriteFiles(
                        .unix_ms = world->loop().Wall() / kMillisecond};
   const auto pause = [world] { world->loop().Sleep(0); };
   for (GroupView& group : groups) {
-    place.entries[group.group] = group.at.index;
-    const auto since = after.entries.find(group.group);
-    if (since != after.entries.end() && since->second > group.at.index) {
+    place.index_by_group[group.group] = group.applied.index;
+    const auto since = after.index_by_group.find(group.group);
+    if (since != after.index_by_group.end() &&
+        since->second > group.applied.index) {
       return absl::FailedPreconditionError(
           "its data is older than that backup: create a full backup");
     }
     WR_RETURN_IF_ERROR(WriteData(
         group.engine, group.view.get(),
-        since == after.entries.end() ? LogIndex{0} : since->second,
+        since == after.index_by_group.end() ? LogIndex{0} : since->second,
         [&](Slice bytes) { return data.Put(bytes, keep); }, pause,
         &data.written));
     WR_RETURN_IF_ERROR(WriteKeys(
@@ -147,7 +149,7 @@ absl::Status WriteFiles(
 
 std::string BackupPositionText(const BackupPosition& place) {
   std::string text = absl::StrCat(absl::Hex(place.cluster), ":");
-  for (const auto& [group, entry] : place.entries) {
+  for (const auto& [group, entry] : place.index_by_group) {
     absl::StrAppend(&text, text.back() == ':' ? "" : ",", group.value(), "=",
                     entry.value());
   }
@@ -175,7 +177,7 @@ std::optional<BackupPosition> ParseBackupPosition(Slice text) {
         !absl::SimpleAtoi(entry.second, &index)) {
       return {};
     }
-    place.entries[GroupId{group}] = LogIndex{index};
+    place.index_by_group[GroupId{group}] = LogIndex{index};
   }
   return place;
 }

@@ -34,7 +34,7 @@ namespace wringer::daemon {
 // after "@" is the Unix time of the read in milliseconds.
 struct BackupPosition {
   std::uint64_t cluster = 0;
-  std::map<GroupId, LogIndex> entries{};
+  std::map<GroupId, LogIndex> index_by_group{};
   std::int64_t unix_ms = 0;  // 0 if written by an older version of Wringer
 };
 std::string BackupPositionText(const BackupPosition& place);

@@ -37,19 +37,19 @@ class ClientServer::Link final : private posix::SocketHandler,
     drained_ = true;
     socket_.SetReading(false);
   }
-  std::size_t unread() const { return socket_.unsent(); }
+  std::size_t unread() const { return socket_.unsent_bytes(); }
   std::size_t held() const { return held_; }
   bool authenticated() const { return connection_.authenticated(); }
   // Closes the connection if replies have waited too long for the client to
   // read.
   void CloseIfSlow(Nanos now) {
     if (closing_) return;
-    const bool reads = unread() == 0 || socket_.sent() != sent_;
-    sent_ = socket_.sent();
+    const bool reads = unread() == 0 || socket_.total_sent_bytes() != sent_;
+    sent_ = socket_.total_sent_bytes();
     if (reads || slow_since_ == 0) {
       slow_since_ = now;
     } else if (now - slow_since_ >= server_->options_.slow_client_timeout) {
-      ++server_->closed_slow_;
+      ++server_->slow_clients_closed_;
       Close();
     }
   }
@@ -63,17 +63,18 @@ class ClientServer::Link final : private posix::SocketHandler,
 
  private:
   void OnBytes(Slice bytes) override {
-    server_->received_ += bytes.size();
+    server_->received_bytes_ += bytes.size();
     connection_.Feed(bytes);
   }
-  bool OnEnd() override {
+  bool OnPeerShutdown() override {
     StopReading();
     connection_.EndInput();
     return true;
   }
   void OnSent() override {
-    server_->sent_ += socket_.sent() - std::exchange(counted_, socket_.sent());
-    connection_.OnRead();
+    server_->sent_bytes_ += socket_.total_sent_bytes() -
+                            std::exchange(counted_, socket_.total_sent_bytes());
+    connection_.OnRepliesDrained();
     ApplyBackpressure();
   }
   void OnClosed(const absl::Status&) override {
@@ -83,7 +84,7 @@ class ClientServer::Link final : private posix::SocketHandler,
   void Abort() override { Close(); }
   std::string* output() override { return socket_.output(); }
   bool full() const override {
-    return socket_.unsent() > server_->options_.unread_bytes;
+    return socket_.unsent_bytes() > server_->options_.max_unread_bytes;
   }
   void OnReplies(bool last) override {
     socket_.Flush();
@@ -100,11 +101,12 @@ class ClientServer::Link final : private posix::SocketHandler,
     // memory and the client has logged in.
     const std::size_t most =
         full() && authenticated() &&
-                server_->held_bytes() < options.max_total_bytes / 2
+                server_->buffered_bytes() < options.max_total_bytes / 2
             ? options.max_total_bytes / 8
-            : options.waiting_bytes;
+            : options.max_waiting_bytes;
     socket_.SetReading(!drained_ && connection_.waiting_bytes() <= most);
-    const std::size_t now = connection_.held_bytes() + socket_.unsent();
+    const std::size_t now =
+        connection_.buffered_bytes() + socket_.unsent_bytes();
     server_->OnMemoryChanged(std::exchange(held_, now), now);
   }
 
@@ -114,7 +116,7 @@ class ClientServer::Link final : private posix::SocketHandler,
   bool closing_ = false;
   // When the client was last seen reading; 0: not checked yet.
   Nanos slow_since_ = 0;
-  std::uint64_t sent_ = 0;     // socket_.sent() at the last check
+  std::uint64_t sent_ = 0;     // socket_.total_sent_bytes() at the last check
   std::uint64_t counted_ = 0;  // the part of it that the server has counted
   std::size_t held_ = 0;       // bytes last reported to OnMemoryChanged
   posix::Socket socket_;
@@ -133,7 +135,7 @@ absl::StatusOr<std::unique_ptr<ClientServer>> ClientServer::Create(
           [raw = server.get()](int fd, const posix::Address& from) {
             raw->OnAccept(fd, posix::AddressText(from), false);
           }));
-  WR_ASSIGN_OR_RETURN(server->admin_,
+  WR_ASSIGN_OR_RETURN(server->admin_listener_,
                       posix::Listener::CreateLocal(
                           loop, options.folder, "admin.sock",
                           [raw = server.get()](int fd, const posix::Address&) {
@@ -161,24 +163,26 @@ void ClientServer::OnTimer(std::uint64_t) {
 void ClientServer::OnAccept(int fd, std::string from, bool is_operator) {
   // The client would miss keys, and the import would overwrite its writes.
   if (!is_operator && HasMarkerFile(options_.folder, "importing")) {
-    return posix::Refuse(
+    return posix::RejectConnection(
         fd,
         "-LOADING a backup is being imported; see `wringer deploy status`\r\n");
   }
-  if (!is_operator && links_.size() >= options_.connections) {
-    ++rejected_;
+  if (!is_operator && links_.size() >= options_.max_connections) {
+    ++rejected_connections_;
     if (!CloseUnauthenticated()) {
-      return posix::Refuse(fd, "-ERR max number of clients reached\r\n");
+      return posix::RejectConnection(fd,
+                                     "-ERR max number of clients reached\r\n");
     }
   }
-  const std::uint64_t id = ++last_;
+  const std::uint64_t id = ++last_link_id_;
   links_.emplace(
       id, std::make_unique<Link>(this, id, fd, std::move(from), is_operator));
 }
 
 bool ClientServer::CloseUnauthenticated() {
-  for (auto it = links_.upper_bound(examined_); it != links_.end(); ++it) {
-    examined_ = it->first;
+  for (auto it = links_.upper_bound(last_examined_link_id_); it != links_.end();
+       ++it) {
+    last_examined_link_id_ = it->first;
     if (it->second->authenticated()) continue;
     it->second->Close();
     return true;
@@ -196,24 +200,24 @@ void ClientServer::Drop(std::uint64_t id) {
 }
 
 void ClientServer::OnMemoryChanged(std::size_t before, std::size_t now) {
-  held_ += now - before;
-  if (held_ <= options_.max_total_bytes || now <= before) return;
+  buffered_bytes_ += now - before;
+  if (buffered_bytes_ <= options_.max_total_bytes || now <= before) return;
   const auto most = std::max_element(
       links_.begin(), links_.end(), [](const auto& a, const auto& b) {
         return a.second->held() < b.second->held();
       });
   if (most == links_.end() || most->second->held() == 0) return;
-  ++closed_large_;
+  ++large_clients_closed_;
   most->second->Close();
 }
 
 void ClientServer::Drain() {
   listener_.reset();
-  admin_.reset();
+  admin_listener_.reset();
   for (const auto& [id, link] : links_) link->StopReading();
 }
 
-std::size_t ClientServer::unread() const {
+std::size_t ClientServer::unread_reply_bytes() const {
   std::size_t bytes = 0;
   for (const auto& [id, link] : links_) bytes += link->unread();
   return bytes;

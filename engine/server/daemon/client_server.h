@@ -26,14 +26,14 @@ struct ClientServerOptions {
   std::shared_ptr<const posix::TlsContext> tls{};  // null: plain connections
   // Operators connect to admin.sock in this directory.
   std::string folder;
-  std::size_t connections = MaxConnections();
+  std::size_t max_connections = MaxConnections();
   // The server stops reading from a client while more than this many bytes of
   // its commands wait.
-  std::size_t waiting_bytes = 1 << 20;
+  std::size_t max_waiting_bytes = 1 << 20;
   // While a client has more than this many bytes of unread replies, the server
   // executes none of its commands. If memory allows, the server still receives
   // and buffers up to max_total_bytes / 8 bytes of commands.
-  std::size_t unread_bytes = 1 << 20;
+  std::size_t max_unread_bytes = 1 << 20;
   // A client that has unread replies and reads nothing for this long is
   // disconnected.
   Nanos slow_client_timeout = 60 * kSecond;
@@ -54,15 +54,15 @@ class ClientServer final : private env::TimerTarget {
   // already read are still executed.
   void Drain();
   // Bytes of replies that clients have not read yet.
-  std::size_t unread() const;
+  std::size_t unread_reply_bytes() const;
   std::string listen_address() const { return listen_address_; }
-  std::size_t size() const { return links_.size(); }
-  std::uint64_t rejected() const { return rejected_; }
-  std::uint64_t closed_slow() const { return closed_slow_; }
-  std::uint64_t closed_large() const { return closed_large_; }
-  std::size_t held_bytes() const { return held_; }
-  std::uint64_t received_bytes() const { return received_; }
-  std::uint64_t sent_bytes() const { return sent_; }
+  std::size_t connection_count() const { return links_.size(); }
+  std::uint64_t rejected_connections() const { return rejected_connections_; }
+  std::uint64_t slow_clients_closed() const { return slow_clients_closed_; }
+  std::uint64_t large_clients_closed() const { return large_clients_closed_; }
+  std::size_t buffered_bytes() const { return buffered_bytes_; }
+  std::uint64_t received_bytes() const { return received_bytes_; }
+  std::uint64_t sent_bytes() const { return sent_bytes_; }
 
  private:
   class Link;
@@ -82,19 +82,19 @@ class ClientServer final : private env::TimerTarget {
   posix::Loop* const loop_;
   gateway::Gateway* const gateway_;
   std::string listen_address_;
-  std::uint64_t rejected_ = 0;
-  std::uint64_t closed_slow_ = 0;
-  std::uint64_t closed_large_ = 0;
-  std::size_t held_ = 0;  // bytes used by all connections
-  std::uint64_t received_ = 0;
-  std::uint64_t sent_ = 0;
-  std::uint64_t last_ = 0;
+  std::uint64_t rejected_connections_ = 0;
+  std::uint64_t slow_clients_closed_ = 0;
+  std::uint64_t large_clients_closed_ = 0;
+  std::size_t buffered_bytes_ = 0;  // bytes used by all connections
+  std::uint64_t received_bytes_ = 0;
+  std::uint64_t sent_bytes_ = 0;
+  std::uint64_t last_link_id_ = 0;
   // The last link that CloseUnauthenticated has seen.
-  std::uint64_t examined_ = 0;
+  std::uint64_t last_examined_link_id_ = 0;
   env::TimerId timer_;
   std::map<std::uint64_t, std::unique_ptr<Link>> links_;
   std::unique_ptr<posix::Listener> listener_;
-  std::unique_ptr<posix::Listener> admin_;
+  std::unique_ptr<posix::Listener> admin_listener_;
 };
 
 }  // namespace wringer::daemon

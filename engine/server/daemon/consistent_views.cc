@@ -13,17 +13,18 @@ namespace wringer::daemon {
 namespace {
 
 constexpr int kMaxTries = 50;
-constexpr Nanos kPause = 20 * kMillisecond;
+constexpr Nanos kRetryDelay = 20 * kMillisecond;
 constexpr Nanos kApplyPollInterval = kMillisecond / 2;
 // How long to wait for the replicas. Must be below one second, because the
 // groups release a pin by themselves after one second.
-constexpr Nanos kMaxHold = 700 * kMillisecond;
+constexpr Nanos kMaxPinDuration = 700 * kMillisecond;
 
-std::vector<GroupView> Open(const std::vector<replica::Replica*>& replicas) {
+std::vector<GroupView> OpenGroupViews(
+    const std::vector<replica::Replica*>& replicas) {
   std::vector<GroupView> views;
   for (replica::Replica* replica : replicas) {
     views.push_back({.group = replica->group(),
-                     .at = replica->applied(),
+                     .applied = replica->applied(),
                      .engine = replica->engine(),
                      .view = replica->engine()->NewReadView()});
   }
@@ -83,7 +84,7 @@ class WritePause final : private gateway::OperationSink {
     }
   }
 
-  void OnOperation(client::Completion& completion) override {
+  void OnOperationDone(client::Completion& completion) override {
     --open_;
     const GroupId group(std::uint32_t(completion.operation.cookie));
     const auto result = client::StepResultOf(completion);
@@ -112,7 +113,7 @@ class WritePause final : private gateway::OperationSink {
 std::optional<LogIndex> ReadAppliedIndex(posix::World* world,
                                          gateway::Cluster* cluster) {
   struct Answer final : gateway::OperationSink {
-    void OnOperation(client::Completion& completion) override {
+    void OnOperationDone(client::Completion& completion) override {
       done = true;
       if (completion.op_outcome != client::OpOutcome::kOk) return;
       end = completion.reply.position.index;
@@ -133,7 +134,7 @@ std::optional<LogIndex> ReadAppliedIndex(posix::World* world,
 bool AwaitApplied(posix::World* world,
                   const std::vector<replica::Replica*>& replicas,
                   absl::FunctionRef<LogIndex(GroupId)> end_of) {
-  const Nanos until = world->loop().Monotonic() + kMaxHold;
+  const Nanos until = world->loop().Monotonic() + kMaxPinDuration;
   const auto behind = [end_of](const replica::Replica* replica) {
     return replica->applied().index < end_of(replica->group());
   };
@@ -153,7 +154,7 @@ absl::StatusOr<std::vector<GroupView>> OpenConsistentViews(
     const std::optional<LogIndex> end = ReadAppliedIndex(world, cluster);
     if (end &&
         AwaitApplied(world, replicas, [&end](GroupId) { return *end; })) {
-      return Open(replicas);
+      return OpenGroupViews(replicas);
     }
     return absl::UnavailableError(
         "the node has not applied all acknowledged writes yet: try again");
@@ -165,13 +166,13 @@ absl::StatusOr<std::vector<GroupView>> OpenConsistentViews(
   std::sort(groups.begin(), groups.end());
   for (int tries = 0; tries < kMaxTries; ++tries) {
     WritePause stop(world, cluster, groups,
-                    replicas.front()->capabilities().default_write);
+                    replicas.front()->capabilities().default_write_level);
     const auto end_of = [&stop](GroupId group) { return stop.EndOf(group); };
     if (stop.Holds() && AwaitApplied(world, replicas, end_of)) {
-      std::vector<GroupView> views = Open(replicas);
+      std::vector<GroupView> views = OpenGroupViews(replicas);
       if (stop.Release()) return views;
     }
-    world->loop().Sleep(kPause);
+    world->loop().Sleep(kRetryDelay);
   }
   return absl::UnavailableError(
       "could not take a consistent snapshot of all groups: try again");

@@ -22,7 +22,7 @@ namespace wringer::daemon {
 
 struct GroupView {
   GroupId group;
-  LogPosition at;  // the log was executed up to here
+  LogPosition applied;  // the log was executed up to here
   storage::StorageEngine* engine = nullptr;
   std::unique_ptr<const storage::ReadView> view{};
 };

@@ -35,11 +35,11 @@ using posix::SyncPath;
 constexpr std::uint32_t kMagic = 0x44495257;  // "WRID", little-endian
 constexpr std::uint32_t kNewestFormat = 2;
 constexpr std::uint8_t kHasServedFlag = 1;
-constexpr std::uint8_t kLeaderless = 2;
+constexpr std::uint8_t kLeaderlessFlag = 2;
 constexpr std::size_t kIdentityBytes = 4 + 4 + 8 + 8 + 4 + 4 + 1 + 4;
 // Keeps the two copies in different sectors.
-constexpr off_t kCopyDistance = 4096;
-constexpr std::size_t kMinSecret = 32;
+constexpr off_t kSecondCopyOffset = 4096;
+constexpr std::size_t kMinSecretBytes = 32;
 // Size of the file "committed": term u64, index u64, CRC-32C u32 of both.
 constexpr std::size_t kCommitHintBytes = 8 + 8 + 4;
 
@@ -54,7 +54,7 @@ std::string StampPath(const std::string& dir) { return dir + "/stamp"; }
 // Returns the inode number and creation time of a file, which distinguish it
 // from every copy. File systems reuse inode numbers, so the number alone is not
 // enough. Empty if unknown.
-std::string OriginOf(const Fd& file) {
+std::string FileFingerprint(const Fd& file) {
   struct statx info{};
   if (!file.ok() || ::statx(file.get(), "", AT_EMPTY_PATH,
                             STATX_INO | STATX_BTIME, &info) != 0) {
@@ -65,22 +65,22 @@ std::string OriginOf(const Fd& file) {
 }
 
 // Opens `path` with `flags`, and writes one of the two copies of the identity.
-absl::Status WriteCopy(const std::string& path, int flags,
-                       const Identity& identity) {
+absl::Status WriteIdentityCopy(const std::string& path, int flags,
+                               const Identity& identity) {
   const Fd file = OpenFile(path, O_RDWR | flags);
-  if (!file.ok()) return posix::ErrorOf(errno, path);
+  if (!file.ok()) return posix::StatusFromErrno(errno, path);
   const std::string bytes = EncodeIdentity(identity);
-  const off_t at = off_t(identity.version % 2) * kCopyDistance;
+  const off_t at = off_t(identity.version % 2) * kSecondCopyOffset;
   if (::pwrite(file.get(), bytes.data(), bytes.size(), at) !=
           ssize_t(bytes.size()) ||
       ::fdatasync(file.get()) != 0) {
-    return posix::ErrorOf(errno, "write node.id");
+    return posix::StatusFromErrno(errno, "write node.id");
   }
   return absl::OkStatus();
 }
 
 // True if the directory is empty, or has only files from an interrupted Format.
-bool IsFree(const std::string& path) {
+bool IsUnusedDir(const std::string& path) {
   namespace fs = std::filesystem;
   std::error_code error;
   fs::directory_iterator entries(path, error);
@@ -96,15 +96,15 @@ bool IsFree(const std::string& path) {
 }
 
 // Only the owner may read the file, because it can contain a password.
-absl::Status WriteNew(const std::string& path, Slice text) {
+absl::Status WritePrivateFile(const std::string& path, Slice text) {
   const Fd file = OpenFile(path, O_WRONLY | O_CREAT | O_TRUNC);
   // The file may already exist, with another mode.
   if (!file.ok() || ::fchmod(file.get(), 0600) != 0) {
-    return posix::ErrorOf(errno, path);
+    return posix::StatusFromErrno(errno, path);
   }
   WR_RETURN_IF_ERROR(posix::WriteAll(file.get(), text, path));
   return ::fdatasync(file.get()) == 0 ? absl::OkStatus()
-                                      : posix::ErrorOf(errno, path);
+                                      : posix::StatusFromErrno(errno, path);
 }
 
 // The first 128 bytes of a file of one line; empty if it does not exist.
@@ -117,9 +117,9 @@ absl::StatusOr<std::string> ReadLine(const std::string& path) {
 // The file "stamp" holds its own inode number and creation time. True if they
 // are wrong, which shows that the file is a copy. Ignores an incomplete text,
 // which a power failure can leave.
-absl::StatusOr<bool> HasOtherStamp(const std::string& dir) {
+absl::StatusOr<bool> HasStampMismatch(const std::string& dir) {
   WR_ASSIGN_OR_RETURN(const std::string text, ReadLine(StampPath(dir)));
-  const std::string own = OriginOf(OpenFile(StampPath(dir), O_RDONLY));
+  const std::string own = FileFingerprint(OpenFile(StampPath(dir), O_RDONLY));
   return text.ends_with('\n') && !own.empty() && text != own;
 }
 
@@ -136,11 +136,11 @@ absl::Status MarkLogsAsRestored(const std::string& dir) {
     const std::string log = entry.path() / "log";
     const bool is_group = entry.path().filename().string().starts_with('g');
     if (!is_group || ::access(log.c_str(), F_OK) != 0) continue;
-    WR_RETURN_IF_ERROR(
-        WriteNew(absl::StrCat(log, "/", log_store::kRestoredName), ""));
+    WR_RETURN_IF_ERROR(WritePrivateFile(
+        absl::StrCat(log, "/", log_store::kRestoredMarkerFile), ""));
     WR_RETURN_IF_ERROR(SyncPath(log));
   }
-  return error ? posix::ErrorOf(error.value(), dir) : absl::OkStatus();
+  return error ? posix::StatusFromErrno(error.value(), dir) : absl::OkStatus();
 }
 
 }  // namespace
@@ -158,7 +158,7 @@ std::string EncodeIdentity(const Identity& identity) {
     out.U32(identity.node.value());
     out.U32(identity.start_count);
     out.U8(std::uint8_t((identity.has_served ? kHasServedFlag : 0) |
-                        (leaderless ? kLeaderless : 0)));
+                        (leaderless ? kLeaderlessFlag : 0)));
   }
   const std::uint32_t crc = Crc32c(bytes);
   Writer(&bytes).U32(crc);
@@ -187,9 +187,9 @@ absl::StatusOr<Identity> DecodeIdentity(Slice bytes) {
   identity.start_count = in.U32();
   const std::uint8_t flags = in.U8();
   identity.has_served = (flags & kHasServedFlag) != 0;
-  if ((flags & kLeaderless) != 0) identity.model = "quorum";
+  if ((flags & kLeaderlessFlag) != 0) identity.model = "quorum";
   const std::uint8_t known =
-      format == 1 ? kHasServedFlag : kHasServedFlag | kLeaderless;
+      format == 1 ? kHasServedFlag : kHasServedFlag | kLeaderlessFlag;
   if (!in.done() || !IsReplica(identity.node) || (flags & ~known) != 0) {
     return damaged();
   }
@@ -198,14 +198,14 @@ absl::StatusOr<Identity> DecodeIdentity(Slice bytes) {
 
 absl::StatusOr<Identity> ReadIdentity(const std::string& dir) {
   const Fd file = OpenFile(IdPath(dir), O_RDONLY);
-  if (!file.ok()) return posix::ErrorOf(errno, IdPath(dir));
+  if (!file.ok()) return posix::StatusFromErrno(errno, IdPath(dir));
   std::optional<Identity> newest;
   absl::Status problem;
-  for (const off_t at : {off_t{0}, kCopyDistance}) {
+  for (const off_t at : {off_t{0}, kSecondCopyOffset}) {
     std::array<char, kIdentityBytes> bytes{};
     const ssize_t got = ::pread(file.get(), bytes.data(), bytes.size(), at);
     // Do not go on with the other copy: it may be the older one.
-    if (got < 0) return posix::ErrorOf(errno, IdPath(dir));
+    if (got < 0) return posix::StatusFromErrno(errno, IdPath(dir));
     if (got == 0) continue;  // never written
     const absl::StatusOr<Identity> copy =
         DecodeIdentity(Slice(bytes.data(), std::size_t(got)));
@@ -227,12 +227,12 @@ absl::StatusOr<std::string> ReadSecret(const std::string& dir) {
   const Slice secret = absl::StripAsciiWhitespace(text);
   const std::vector<Slice> lines = absl::StrSplit(secret, '\n');
   const auto is_long = [](Slice line) {
-    return absl::StripAsciiWhitespace(line).size() >= kMinSecret;
+    return absl::StripAsciiWhitespace(line).size() >= kMinSecretBytes;
   };
   if (std::all_of(lines.begin(), lines.end(), is_long))
     return std::string(secret);
   return absl::FailedPreconditionError(absl::StrCat(
-      path, " has a line shorter than ", kMinSecret,
+      path, " has a line shorter than ", kMinSecretBytes,
       " characters: copy the file from another node in the cluster"));
 }
 
@@ -249,7 +249,7 @@ absl::Status DataDir::Format(const std::string& path, const NewNode& node) {
                      identity.ok() ? NodeName(identity->node) : "a node",
                      ". To run it: wringerd run --data ", path));
   }
-  if (!IsFree(path)) {
+  if (!IsUnusedDir(path)) {
     return absl::FailedPreconditionError(absl::StrCat(
         path,
         " is not empty, and has no node.id: a new node needs an empty "
@@ -257,19 +257,20 @@ absl::Status DataDir::Format(const std::string& path, const NewNode& node) {
   }
   const std::string group = path + "/g2";
   if (::mkdir(group.c_str(), 0700) != 0 && errno != EEXIST) {
-    return posix::ErrorOf(errno, group);
+    return posix::StatusFromErrno(errno, group);
   }
-  WR_RETURN_IF_ERROR(WriteNew(path + "/node.toml", node.options));
-  WR_RETURN_IF_ERROR(WriteNew(path + "/secret", node.secret + "\n"));
+  WR_RETURN_IF_ERROR(WritePrivateFile(path + "/node.toml", node.options));
+  WR_RETURN_IF_ERROR(WritePrivateFile(path + "/secret", node.secret + "\n"));
   const std::string lost = path + "/lost";
   ::unlink(lost.c_str());  // an interrupted Format may have left it
-  if (node.identity.has_served) WR_RETURN_IF_ERROR(WriteNew(lost, ""));
+  if (node.identity.has_served) WR_RETURN_IF_ERROR(WritePrivateFile(lost, ""));
   WR_RETURN_IF_ERROR(SyncPath(path));
   // Write node.id last, and atomically: a directory with a node.id is complete.
   const std::string draft = path + "/node.id.new";
-  WR_RETURN_IF_ERROR(WriteCopy(draft, O_CREAT | O_TRUNC, node.identity));
+  WR_RETURN_IF_ERROR(
+      WriteIdentityCopy(draft, O_CREAT | O_TRUNC, node.identity));
   if (::rename(draft.c_str(), IdPath(path).c_str()) != 0) {
-    return posix::ErrorOf(errno, draft);
+    return posix::StatusFromErrno(errno, draft);
   }
   return SyncPath(path);
 }
@@ -285,11 +286,12 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Open(
   }
   const std::string lock_path = path + "/lock";
   Fd lock = OpenFile(lock_path, O_RDWR | O_CREAT);
-  if (!lock.ok()) return posix::ErrorOf(errno, lock_path);
+  if (!lock.ok()) return posix::StatusFromErrno(errno, lock_path);
   Fd dir = OpenFile(path, O_RDONLY | O_DIRECTORY);
-  if (!dir.ok()) return posix::ErrorOf(errno, path);
+  if (!dir.ok()) return posix::StatusFromErrno(errno, path);
   const bool locked = ::flock(lock.get(), LOCK_EX | LOCK_NB) == 0;
-  if (!locked && errno != EWOULDBLOCK) return posix::ErrorOf(errno, lock_path);
+  if (!locked && errno != EWOULDBLOCK)
+    return posix::StatusFromErrno(errno, lock_path);
   // Someone may have removed the file, so lock the directory too. Only
   // EWOULDBLOCK counts here, because some network file systems cannot lock
   // directories.
@@ -318,28 +320,28 @@ absl::StatusOr<std::unique_ptr<DataDir>> DataDir::Open(
 
 absl::Status DataDir::IncrementStartCount() {
   ++identity_.start_count;
-  return Write();
+  return WriteIdentity();
 }
 
 absl::Status DataDir::SetHasServed() {
   if (identity_.has_served) return absl::OkStatus();
   identity_.has_served = true;
-  return Write();
+  return WriteIdentity();
 }
 
 absl::Status DataDir::DetectRestoredCopy() {
-  const std::string now = OriginOf(OpenFile(IdPath(path_), O_RDONLY));
+  const std::string now = FileFingerprint(OpenFile(IdPath(path_), O_RDONLY));
   WR_ASSIGN_OR_RETURN(const std::string before, ReadLine(OriginPath(path_)));
-  WR_ASSIGN_OR_RETURN(const bool other_stamp, HasOtherStamp(path_));
+  WR_ASSIGN_OR_RETURN(const bool other_stamp, HasStampMismatch(path_));
   // A disk snapshot keeps the inodes, so a restore from one cannot be detected.
   // The operator must create a marker in g2/log; it counts for all groups.
   const std::string mark =
-      absl::StrCat(path_, "/g2/log/", log_store::kRestoredName);
+      absl::StrCat(path_, "/g2/log/", log_store::kRestoredMarkerFile);
   const bool marked = ::access(mark.c_str(), F_OK) == 0 || other_stamp;
   if (now == before && !marked) return absl::OkStatus();
   const bool other_files = !now.empty() && !before.empty() && now != before;
-  copied_ = identity_.has_served && (marked || other_files);
-  if (copied_) WR_RETURN_IF_ERROR(MarkLogsAsRestored(path_));
+  is_restored_copy_ = identity_.has_served && (marked || other_files);
+  if (is_restored_copy_) WR_RETURN_IF_ERROR(MarkLogsAsRestored(path_));
   // A crash before this point is harmless: the next start detects the copy
   // again.
   return posix::ReplaceFile(OriginPath(path_), now, posix::Owner::kThisUser);
@@ -350,7 +352,8 @@ void RenewStamp(const std::string& dir) {
   ::unlink(draft.c_str());
   const Fd file = OpenFile(draft, O_WRONLY | O_CREAT | O_EXCL);
   // Errors are harmless: the old stamp stays, and is still valid.
-  if (file.ok() && posix::WriteAll(file.get(), OriginOf(file), draft).ok()) {
+  if (file.ok() &&
+      posix::WriteAll(file.get(), FileFingerprint(file), draft).ok()) {
     ::rename(draft.c_str(), StampPath(dir).c_str());
   }
 }
@@ -422,7 +425,7 @@ CommitHint ReadCommitHint(const std::string& dir, GroupId group) {
 }
 
 absl::Status CreateMarkerFile(const std::string& dir, Slice name) {
-  WR_RETURN_IF_ERROR(WriteNew(absl::StrCat(dir, "/", name), ""));
+  WR_RETURN_IF_ERROR(WritePrivateFile(absl::StrCat(dir, "/", name), ""));
   return SyncPath(dir);
 }
 
@@ -430,9 +433,9 @@ bool HasMarkerFile(const std::string& dir, Slice name) {
   return ::access(absl::StrCat(dir, "/", name).c_str(), F_OK) == 0;
 }
 
-absl::Status DataDir::Write() {
+absl::Status DataDir::WriteIdentity() {
   ++identity_.version;
-  return WriteCopy(IdPath(path_), /*flags=*/0, identity_);
+  return WriteIdentityCopy(IdPath(path_), /*flags=*/0, identity_);
 }
 
 }  // namespace wringer::daemon

@@ -139,7 +139,7 @@ class DataDir {
   // inodes, so after restoring a snapshot the operator must create the marker
   // in g2/log. Call it before the replica starts.
   absl::Status DetectRestoredCopy();
-  bool copied() const { return copied_; }
+  bool is_restored_copy() const { return is_restored_copy_; }
   // When the node first started with this copy of the directory, in
   // milliseconds of Unix time; 0 if that is not known.
   std::int64_t FirstStartMs() const;
@@ -163,13 +163,13 @@ class DataDir {
         dir_(std::move(dir)),
         lock_(std::move(lock)),
         identity_(identity) {}
-  absl::Status Write();
+  absl::Status WriteIdentity();
 
   const std::string path_;
   const posix::Fd dir_;
   const posix::Fd lock_;
   Identity identity_;
-  bool copied_ = false;
+  bool is_restored_copy_ = false;
 };
 
 }  // namespace wringer::daemon

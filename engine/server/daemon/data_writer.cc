@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::size_t kBufferBytes = 1 << 20;
 // Number of keys after which other fibers run.
-constexpr std::uint64_t kSlice = 1024;
+constexpr std::uint64_t kKeysPerPause = 1024;
 
 void AppendValue(Slice key, const replica::StoredValue& stored,
                  std::string* out) {
@@ -70,7 +70,7 @@ absl::Status WriteValues(
   std::uint64_t seen = 0;
   for (it->Seek(Slice(&replica::kDataPrefix, 1));
        it->Valid() && replica::IsDataKey(it->key()); it->Next()) {
-    if (++seen % kSlice == 0) pause();
+    if (++seen % kKeysPerPause == 0) pause();
     replica::StoredValue stored;
     if (!replica::DecodeStored(it->value(), &stored)) {
       return absl::DataLossError("cannot decode a stored value");
@@ -95,7 +95,7 @@ void AppendVersion(Slice key, const txn::Version& version, std::string* out) {
   replica::StoredValue stored;
   stored.value = *version.value;
   stored.is_record = version.is_record;
-  stored.expires = version.expires;
+  stored.expires = version.expires_at_ms;
   AppendValue(key, stored, out);
 }
 

@@ -39,7 +39,7 @@ class Exporter final : private replica::ReplicaObserver {
  public:
   Exporter(posix::World* world, int file) : world_(world), file_(file) {}
 
-  absl::StatusOr<Exported> Run(const node::NodeOptions& options) {
+  absl::StatusOr<ExportResult> Run(const node::NodeOptions& options) {
     const NodeId self = options.replicas.front().replication.self;
     const std::unique_ptr<env::MessageBus> bus = world_->network().Join(self);
     env::Env env = world_->EnvOf(self, bus.get());
@@ -88,18 +88,18 @@ class Exporter final : private replica::ReplicaObserver {
           replica->engine(), view.get(), LogIndex{0},
           [this](Slice bytes) { return Put(bytes); }, [] {}, &written));
       exported_.groups[replica->group()] = {
-          .upto = replica->applied(),
+          .applied = replica->applied(),
           .keys = written.keys - before.keys,
           .offset = before.bytes,
           .bytes = written.bytes - before.bytes,
           .votes = VotesOf(*replica),
-          .incomplete = replica->status()->lost_data};
+          .may_lack_entries = replica->status()->lost_data};
     }
     exported_.keys = written.keys;
     exported_.indexes = written.indexes;
     WR_RETURN_IF_ERROR(Put(CommittedWrites(exported_.groups)));
     return ::fsync(file_) == 0 ? absl::OkStatus()
-                               : posix::ErrorOf(errno, "sync");
+                               : posix::StatusFromErrno(errno, "sync");
   }
 
   absl::Status Put(Slice commands) const {
@@ -111,14 +111,14 @@ class Exporter final : private replica::ReplicaObserver {
   node::Node* node_ = nullptr;
   std::size_t starting_ = 0;  // replicas that are not serving yet
   absl::Status status_;
-  Exported exported_;
+  ExportResult exported_;
 };
 
 }  // namespace
 
-absl::StatusOr<Exported> Export(std::unique_ptr<DataDir> folder,
-                                const NodeFile& options, const std::string& to,
-                                bool may_retire) {
+absl::StatusOr<ExportResult> Export(std::unique_ptr<DataDir> folder,
+                                    const NodeFile& options,
+                                    const std::string& to, bool may_retire) {
   const Identity& identity = folder->identity();
   WR_ASSIGN_OR_RETURN(replica::ReplicaOptions replica,
                       ReplicaOptionsOf(options, identity));
@@ -143,18 +143,19 @@ absl::StatusOr<Exported> Export(std::unique_ptr<DataDir> folder,
                               .cluster = identity.cluster};
   WR_ASSIGN_OR_RETURN(const std::unique_ptr<posix::World> world,
                       posix::World::Create(options_of_world));
-  WR_ASSIGN_OR_RETURN(shard::Table initial_shards, TableOf(options.split_at));
+  WR_ASSIGN_OR_RETURN(shard::Table initial_shards,
+                      ParseShardTable(options.split_at));
   Groups groups(std::move(initial_shards), folder->path(),
                 [](const replica::ReplicaHalted&) {});
-  node::NodeOptions node =
-      groups.NodeOf(replica, Incarnation{identity.start_count}, OpId{1});
-  node.transactions.reset();  // no other node can answer
+  node::NodeOptions node = groups.MakeNodeOptions(
+      replica, Incarnation{identity.start_count}, OpId{1});
+  node.txn_resolver.reset();  // no other node can answer
   const int file =
       ::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (file < 0) return posix::ErrorOf(errno, to);
+  if (file < 0) return posix::StatusFromErrno(errno, to);
   absl::Status ready = retires ? folder->SetExported() : absl::OkStatus();
   if (ready.ok()) ready = folder->IncrementStartCount();
-  absl::StatusOr<Exported> exported =
+  absl::StatusOr<ExportResult> exported =
       ready.ok() ? Exporter(world.get(), file).Run(node) : ready;
   ::close(file);
   if (!exported.ok()) ::unlink(to.c_str());

@@ -23,7 +23,7 @@
 
 namespace wringer::daemon {
 
-struct Exported {
+struct ExportResult {
   std::uint64_t keys = 0;
   IndexCommands indexes{};  // not in the file, because Redis has none
   ExportedGroups groups{};
@@ -33,9 +33,9 @@ struct Exported {
 // leaderless nodes. Returns kFailedPrecondition if the cluster has further
 // nodes, unless `may_retire` is set. Removes the incomplete file if the export
 // fails.
-absl::StatusOr<Exported> Export(std::unique_ptr<DataDir> folder,
-                                const NodeFile& options, const std::string& to,
-                                bool may_retire);
+absl::StatusOr<ExportResult> Export(std::unique_ptr<DataDir> folder,
+                                    const NodeFile& options,
+                                    const std::string& to, bool may_retire);
 
 }  // namespace wringer::daemon
 

@@ -24,8 +24,8 @@ ExportedGroup* ReadGroup(Slice line, ExportedGroups* groups) {
   }
   ExportedGroup& group = (*groups)[GroupId{std::uint32_t(n[0])}];
   group = {.keys = n[3], .offset = n[4], .bytes = n[5]};
-  group.upto.term = Term{n[1]};
-  group.upto.index = LogIndex{n[2]};
+  group.applied.term = Term{n[1]};
+  group.applied.index = LogIndex{n[2]};
   return &group;
 }
 
@@ -88,10 +88,11 @@ std::string CommittedWrites(const ExportedGroups& groups) {
 std::string GroupLines(const ExportedGroups& groups) {
   std::string text;
   for (const auto& [id, group] : groups) {
-    absl::StrAppend(&text, "group = ", id.value(), " ", group.upto.term.value(),
-                    " ", group.upto.index.value(), " ", group.keys, " ",
+    absl::StrAppend(&text, "group = ", id.value(), " ",
+                    group.applied.term.value(), " ",
+                    group.applied.index.value(), " ", group.keys, " ",
                     group.offset, " ", group.bytes, "\n");
-    if (group.incomplete) text += "incomplete = true\n";
+    if (group.may_lack_entries) text += "incomplete = true\n";
     for (const auto& [txn, vote] : group.votes) {
       absl::StrAppend(&text, "vote = ", txn.value(), " ");
       for (const GroupId other : vote.groups) {
@@ -113,7 +114,7 @@ std::optional<ExportedGroups> ReadGroupLines(Slice text) {
     } else if (absl::ConsumePrefix(&line, "vote = ")) {
       if (group == nullptr || !ReadVote(line, group)) return {};
     } else if (line == "incomplete = true" && group != nullptr) {
-      group->incomplete = true;
+      group->may_lack_entries = true;
     }
   }
   return groups;

@@ -40,13 +40,14 @@ struct YesVote {
 };
 
 struct ExportedGroup {
-  LogPosition upto{};  // the last log entry that was executed
+  LogPosition applied{};  // the last log entry that was executed
   std::uint64_t keys = 0;
   std::uint64_t offset = 0;  // file offset of the group's commands
   std::uint64_t bytes = 0;
   std::map<OpId, YesVote> votes{};
-  // True if the node may have lost entries after `upto` that it acknowledged.
-  bool incomplete = false;
+  // True if the node may have lost entries after `applied` that it
+  // acknowledged.
+  bool may_lack_entries = false;
 };
 using ExportedGroups = std::map<GroupId, ExportedGroup>;
 

@@ -26,7 +26,7 @@ class Groups::GroupObserver final : public replica::ReplicaObserver {
   bool served() const { return served_; }
 
  private:
-  void OnPromise(const replica::PromisingMessageSent& sent) override {
+  void OnPromise(const replica::PromiseSent& sent) override {
     SetServed(sent.node, sent.incarnation);
   }
   void OnApplied(const replica::EntryApplied& applied) override {
@@ -51,7 +51,7 @@ class Groups::GroupObserver final : public replica::ReplicaObserver {
   const HaltHandler* const on_halted_;
 };
 
-absl::StatusOr<shard::Table> TableOf(Slice split_at) {
+absl::StatusOr<shard::Table> ParseShardTable(Slice split_at) {
   const std::vector<std::string> keys =
       absl::StrSplit(split_at, ' ', absl::SkipEmpty());
   const bool ascend = std::adjacent_find(keys.begin(), keys.end(),
@@ -70,7 +70,7 @@ Groups::Groups(shard::Table initial_shards, std::string dir,
 
 Groups::~Groups() = default;
 
-client::ShardedOptions Groups::ClientOf(
+client::ShardedOptions Groups::MakeClientOptions(
     const client::ClientOptions& client) const {
   client::ShardedOptions options;
   options.client = client;
@@ -78,13 +78,14 @@ client::ShardedOptions Groups::ClientOf(
   for (const shard::Row& row : initial_shards_.rows()) {
     options.groups.push_back({row.group, client.nodes});
   }
-  options.directory = client.nodes;
+  options.directory_nodes = client.nodes;
   options.initial_shards = initial_shards_;
   return options;
 }
 
-node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
-                                 Incarnation incarnation, OpId first_op) {
+node::NodeOptions Groups::MakeNodeOptions(const replica::ReplicaOptions& first,
+                                          Incarnation incarnation,
+                                          OpId first_op) {
   node::NodeOptions options;
   options.replicas = {first};
   const auto remember = [this](replica::ReplicaOptions* one) {
@@ -92,7 +93,7 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
     // commit position that WriteCommitHint has stored cannot be trusted.
     if (one->log.wal.sync == wal::SyncPolicy::kNone) return;
     const CommitHint note = ReadCommitHint(dir_, one->group);
-    one->committed = note.committed;
+    one->known_committed = note.committed;
     one->known_durable = note.known_durable;
   };
   remember(&options.replicas.front());
@@ -109,7 +110,7 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
     remember(&one);
     one.replication.bootstrap = !watch->served();
     one.replication.random_key = RandomKey(first.replication.random_key,
-                                           Purpose("group"), group.value());
+                                           PurposeId("group"), group.value());
     const std::string own = absl::StrCat("/g", group.value());
     one.log.directory = own + "/log";
     one.engine.directory = own + "/data";
@@ -122,15 +123,16 @@ node::NodeOptions Groups::NodeOf(const replica::ReplicaOptions& first,
   client::ClientOptions resolver;
   resolver.cluster = first.cluster;
   resolver.nodes = first.replication.members;
-  resolver.register_level =
-      replication::ModelCapabilities(first.replication)->default_write;
+  resolver.session_open_level =
+      replication::ModelCapabilities(first.replication)->default_write_level;
   resolver.incarnation = incarnation;
   resolver.overload_protection = first.overload_protection;
   // The TxnResolver, which ends abandoned transactions, must keep trying while
   // a group is down. So its limits are high.
   resolver.deadline = 600 * kSecond;
   resolver.max_attempts = 10'000;
-  options.transactions = {.client = ClientOf(resolver), .first_op = first_op};
+  options.txn_resolver = {.client = MakeClientOptions(resolver),
+                          .first_op = first_op};
   return options;
 }
 

@@ -27,7 +27,7 @@
 namespace wringer::daemon {
 
 // Returns kInvalidArgument, with the remedy, if the keys do not ascend.
-absl::StatusOr<shard::Table> TableOf(Slice split_at);
+absl::StatusOr<shard::Table> ParseShardTable(Slice split_at);
 
 class Groups {
  public:
@@ -39,11 +39,12 @@ class Groups {
   ~Groups();
 
   bool has_multiple_groups() const { return initial_shards_.rows().size() > 1; }
-  client::ShardedOptions ClientOf(const client::ClientOptions& client) const;
+  client::ShardedOptions MakeClientOptions(
+      const client::ClientOptions& client) const;
   // `first`: the options of the replica of the first data group. `first_op`:
   // see node::TxnResolverOptions.
-  node::NodeOptions NodeOf(const replica::ReplicaOptions& first,
-                           Incarnation incarnation, OpId first_op);
+  node::NodeOptions MakeNodeOptions(const replica::ReplicaOptions& first,
+                                    Incarnation incarnation, OpId first_op);
   // Returns null for the first data group.
   replica::ReplicaObserver* ObserverOf(GroupId group) const;
 

@@ -71,7 +71,7 @@ void RaiseDescriptorLimit() {
 
 // ---- new nodes ----
 
-NewNode FirstNode() {
+NewNode FirstNodeOfNewCluster() {
   NewNode node;
   node.identity.version = 1;
   node.identity.cluster = posix::Entropy();
@@ -108,7 +108,7 @@ absl::Status CheckOptions(const NodeFile& file, const Identity& identity) {
 }
 
 absl::StatusOr<NewNode> NodeToFormat(const CommandLine& line) {
-  NewNode node = FirstNode();
+  NewNode node = FirstNodeOfNewCluster();
   node.identity.has_served = line.lost;
   if (!line.like.empty()) {
     WR_ASSIGN_OR_RETURN(const Identity like, ReadIdentity(line.like));
@@ -186,26 +186,28 @@ absl::Status CheckCommandLine(const CommandLine& line) {
   return absl::OkStatus();
 }
 
-void Replace(const CommandLine& line, NodeFile* file) {
+void ApplyFlagOverrides(const CommandLine& line, NodeFile* file) {
   if (!line.clients.empty()) file->listen.clients = line.clients;
   if (line.has_metrics) file->listen.metrics = line.metrics;
   if (!line.log.empty()) file->log = line.log;
 }
 
-std::string FileOf(const CommandLine& line) { return line.data + "/node.toml"; }
+std::string NodeFilePath(const CommandLine& line) {
+  return line.data + "/node.toml";
+}
 
-absl::StatusOr<NodeFile> OptionsOf(const CommandLine& line) {
+absl::StatusOr<NodeFile> LoadOptions(const CommandLine& line) {
   NodeFile file;
-  WR_RETURN_IF_ERROR(ReadOptions(FileOf(line), &file));
-  Replace(line, &file);
+  WR_RETURN_IF_ERROR(ReadOptions(NodeFilePath(line), &file));
+  ApplyFlagOverrides(line, &file);
   return file;
 }
 
-absl::Status Create(const CommandLine& line) {
+absl::Status FormatSingleNode(const CommandLine& line) {
   NodeFile file;
-  Replace(line, &file);
+  ApplyFlagOverrides(line, &file);
   file.log = NodeFile().log;  // --log is not saved in node.toml
-  NewNode node = FirstNode();
+  NewNode node = FirstNodeOfNewCluster();
   WR_RETURN_IF_ERROR(CheckOptions(file, node.identity));
   node.options = NodeFileText(file);
   return DataDir::Format(line.data, node);
@@ -223,8 +225,8 @@ void LogStartup(const Identity& identity, const NodeFile& options,
                std::string(settings::NameOf(options.wal.sync)).c_str());
 }
 
-// The result of Open(): a node's directory and its options. Open() must not
-// change the directory if the node cannot start with these options.
+// The result of OpenNode(): a node's directory and its options. OpenNode() must
+// not change the directory if the node cannot start with these options.
 struct OpenedNode {
   std::unique_ptr<DataDir> dir;
   NodeFile options;
@@ -253,18 +255,18 @@ absl::Status CheckWitness(const CommandLine& line, const NodeFile& file,
       line.data, " belongs to a witness: it has no data to export"));
 }
 
-int Open(const CommandLine& line, OpenedNode* opened) {
+int OpenNode(const CommandLine& line, OpenedNode* opened) {
   absl::StatusOr<std::unique_ptr<DataDir>> dir = DataDir::Open(line.data);
   if (!dir.ok()) {
     return PrintError(ExitCodeOf(dir.status(), kExitBadDataDir),
                       dir.status().message());
   }
-  absl::StatusOr<NodeFile> options = OptionsOf(line);
+  absl::StatusOr<NodeFile> options = LoadOptions(line);
   if (!options.ok()) return PrintError(kExitUsage, options.status().message());
   const absl::Status usable = CheckOptions(*options, (*dir)->identity());
   if (!usable.ok()) {
     return PrintError(ExitCodeOf(usable, kExitUsage),
-                      absl::StrCat(FileOf(line), ": ", usable.message()));
+                      absl::StrCat(NodeFilePath(line), ": ", usable.message()));
   }
   const absl::Status role = CheckWitness(line, *options, (*dir)->identity());
   if (!role.ok()) {
@@ -279,14 +281,14 @@ int Open(const CommandLine& line, OpenedNode* opened) {
 // broken. An hour without a restart resets the count.
 constexpr int kMaxRestarts = 3;
 constexpr Nanos kRestartCountResetAfter = 3600 * kSecond;
-constexpr char kRestarts[] = "WRINGERD_RESTARTS";
+constexpr char kRestartCountEnvVar[] = "WRINGERD_RESTARTS";
 
-bool HasRestarted() { return ::getenv(kRestarts) != nullptr; }
+bool HasRestarted() { return ::getenv(kRestartCountEnvVar) != nullptr; }
 
 // Replaces this process by a new one with the same command line and the same
 // process id. Returns only if exec fails or there were too many restarts.
 void RestartProcess(char** words, const Process& process) {
-  const char* const before = ::getenv(kRestarts);
+  const char* const before = ::getenv(kRestartCountEnvVar);
   int restarts = 0;
   if (before != nullptr && !absl::SimpleAtoi(before, &restarts)) return;
   if (process.uptime() > kRestartCountResetAfter) restarts = 0;
@@ -299,12 +301,12 @@ void RestartProcess(char** words, const Process& process) {
         kReplaceDirHelp);
     return;
   }
-  ::setenv(kRestarts, absl::StrCat(restarts).c_str(), /*replace=*/1);
+  ::setenv(kRestartCountEnvVar, absl::StrCat(restarts).c_str(), /*replace=*/1);
   ::execv("/proc/self/exe", words);
 }
 
 // Waits a second. Returns false if a signal has asked the node to stop.
-bool Pause() {
+bool SleepUnlessSignaled() {
   sigset_t ends;
   sigemptyset(&ends);
   sigaddset(&ends, SIGTERM);
@@ -347,7 +349,7 @@ bool AwaitSpace(const std::string& dir) {
     const std::string why = WhyNoSpace(dir);
     if (why.empty()) return true;
     if (!said) PrintError(0, absl::StrCat("the disk of ", dir, " ", why));
-    if (!Pause()) return false;
+    if (!SleepUnlessSignaled()) return false;
   }
 }
 
@@ -370,7 +372,7 @@ int Serve(const CommandLine& line, OpenedNode opened) {
                  path.c_str(), path.c_str());
   }
   Process process(std::move(opened.options), std::move(opened.dir),
-                  [&line] { return OptionsOf(line); });
+                  [&line] { return LoadOptions(line); });
   const absl::Status started = process.Start();
   const int code = started.ok() ? process.Run()
                                 : PrintError(ExitCodeOf(started, kExitUsage),
@@ -391,12 +393,12 @@ int RunNode(const CommandLine& line) {
     // RestartProcess has named this process "exe".
     ::prctl(PR_SET_NAME, program_invocation_short_name);
     // The cause of the restart may last, so do not restart in a tight loop.
-    if (!Pause()) return kExitStopped;
+    if (!SleepUnlessSignaled()) return kExitStopped;
   }
   const absl::Status valid = CheckCommandLine(line);
   if (!valid.ok()) return PrintError(kExitUsage, valid.message());
   if (line.create && !DataDir::IsFormatted(line.data)) {
-    const absl::Status made = Create(line);
+    const absl::Status made = FormatSingleNode(line);
     if (!made.ok()) {
       return PrintError(absl::IsInvalidArgument(made)
                             ? kExitUsage
@@ -419,15 +421,15 @@ int RunNode(const CommandLine& line) {
                      "cluster: delete the directory"));
   }
   OpenedNode opened;
-  const int code = Open(line, &opened);
+  const int code = OpenNode(line, &opened);
   return code == 0 ? Serve(line, std::move(opened)) : code;
 }
 
 int ExportNode(const CommandLine& line) {
   OpenedNode opened;
-  const int code = Open(line, &opened);
+  const int code = OpenNode(line, &opened);
   if (code != 0) return code;
-  const absl::StatusOr<Exported> exported =
+  const absl::StatusOr<ExportResult> exported =
       Export(std::move(opened.dir), opened.options, line.to, line.retire);
   if (!exported.ok()) {
     return PrintError(
@@ -441,15 +443,15 @@ int ExportNode(const CommandLine& line) {
   std::uint64_t entry = 0;
   int result = 0;
   for (const auto& [id, group] : exported->groups) {
-    if (group.incomplete) {
+    if (group.may_lack_entries) {
       result = PrintError(kExitDiskFailed,
                           absl::StrCat("the log of group ", id.value(),
                                        " is corrupt or missing: the exported "
                                        "file has data only up to entry ",
-                                       group.upto.index.value()));
+                                       group.applied.index.value()));
     }
-    term += group.upto.term.value();
-    entry += group.upto.index.value();
+    term += group.applied.term.value();
+    entry += group.applied.index.value();
   }
   const std::string summary =
       absl::StrCat("keys = ", exported->keys, "\nterm = ", term,

@@ -30,35 +30,38 @@ MetricsText& MetricsText::Counter(Slice name, Slice help) {
 MetricsText& MetricsText::Gauge(Slice name, Slice help) {
   return Begin(name, "gauge", help);
 }
-MetricsText& MetricsText::Durations(Slice name, Slice help) {
+MetricsText& MetricsText::Histogram(Slice name, Slice help) {
   return Begin(name, "histogram", help);
 }
 
-void MetricsText::Line(Slice suffix, Slice labels, Slice value) {
+void MetricsText::AppendSample(Slice suffix, Slice labels, Slice value) {
   absl::StrAppend(&text_, name_, suffix);
   if (!labels.empty()) absl::StrAppend(&text_, "{", labels, "}");
   absl::StrAppend(&text_, " ", value, "\n");
 }
 
 MetricsText& MetricsText::Add(Slice labels, std::uint64_t value) {
-  Line("", labels, absl::StrCat(value));
+  AppendSample("", labels, absl::StrCat(value));
   return *this;
 }
 
-MetricsText& MetricsText::Add(Slice labels, const DurationCounts& durations) {
+MetricsText& MetricsText::Add(Slice labels,
+                              const DurationHistogram& durations) {
   // A bucket of Prometheus also counts everything in the buckets before it.
   std::uint64_t upto = 0;
   for (std::size_t i = 0; i < durations.counts().size(); ++i) {
     upto += durations.counts()[i];
-    const std::string bound = i < DurationCounts::kUpperBounds.size()
-                                  ? SecondsOf(DurationCounts::kUpperBounds[i])
-                                  : "+Inf";
-    Line("_bucket",
-         absl::StrCat(labels, labels.empty() ? "" : ",", "le=\"", bound, "\""),
-         absl::StrCat(upto));
+    const std::string bound =
+        i < DurationHistogram::kUpperBounds.size()
+            ? SecondsOf(DurationHistogram::kUpperBounds[i])
+            : "+Inf";
+    AppendSample(
+        "_bucket",
+        absl::StrCat(labels, labels.empty() ? "" : ",", "le=\"", bound, "\""),
+        absl::StrCat(upto));
   }
-  Line("_sum", labels, SecondsOf(durations.sum()));
-  Line("_count", labels, absl::StrCat(upto));
+  AppendSample("_sum", labels, SecondsOf(durations.sum()));
+  AppendSample("_count", labels, absl::StrCat(upto));
   return *this;
 }
 

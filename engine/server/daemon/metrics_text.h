@@ -27,18 +27,18 @@ class MetricsText {
   // "_seconds".
   MetricsText& Counter(Slice name, Slice help);
   MetricsText& Gauge(Slice name, Slice help);
-  MetricsText& Durations(Slice name, Slice help);
+  MetricsText& Histogram(Slice name, Slice help);
 
   MetricsText& Add(std::uint64_t value) { return Add("", value); }
   // `labels` as in the format, without braces: node="n2".
   MetricsText& Add(Slice labels, std::uint64_t value);
-  MetricsText& Add(Slice labels, const DurationCounts& durations);
+  MetricsText& Add(Slice labels, const DurationHistogram& durations);
 
   const std::string& text() const { return text_; }
 
  private:
   MetricsText& Begin(Slice name, Slice type, Slice help);
-  void Line(Slice suffix, Slice labels, Slice value);
+  void AppendSample(Slice suffix, Slice labels, Slice value);
 
   std::string name_;
   std::string text_;

@@ -100,10 +100,11 @@ const Table& NodeTable() {
            "a rollback"),
        SubTable<&S::listen>("listen", ListenTable),
        SubTable<&S::tls>("tls", TlsTable),
-       SubTable<&S::storage>("storage", settings::StorageTable),
-       SubTable<&S::wal>("wal", settings::WalTable),
-       SubTable<&S::replication>("replication", settings::ReplicationTable),
-       SubTable<&S::overload>("overload", settings::OverloadTable)});
+       SubTable<&S::storage>("storage", settings::StorageOptionTable),
+       SubTable<&S::wal>("wal", settings::WalOptionTable),
+       SubTable<&S::replication>("replication",
+                                 settings::ReplicationOptionTable),
+       SubTable<&S::overload>("overload", settings::OverloadOptionTable)});
   return kTable;
 }
 
@@ -117,14 +118,15 @@ bool IsUnusedOption(const NodeFile& file, Slice table, Slice part) {
   return part == "detector" ? file.model() != "quorum" : part != file.model();
 }
 
-void Explain(const NodeFile& file, const Table& table, const void* object,
-             const std::string& path, std::string* out) {
+void AppendCommentedTable(const NodeFile& file, const Table& table,
+                          const void* object, const std::string& path,
+                          std::string* out) {
   if (!path.empty()) absl::StrAppend(out, "\n[", path, "]\n");
   for (const Field& field : table.fields) {
     if (field.form != Field::Form::kValue) continue;
     if (const auto text = field.write(object)) {
-      absl::StrAppend(out, "\n# ", field.about, "\n", field.key, " = ", *text,
-                      "\n");
+      absl::StrAppend(out, "\n# ", field.description, "\n", field.key, " = ",
+                      *text, "\n");
     }
   }
   for (const Field& field : table.fields) {
@@ -132,10 +134,10 @@ void Explain(const NodeFile& file, const Table& table, const void* object,
         IsUnusedOption(file, path, field.key)) {
       continue;
     }
-    Explain(file, field.table(), field.find(object),
-            path.empty() ? std::string(field.key)
-                         : absl::StrCat(path, ".", field.key),
-            out);
+    AppendCommentedTable(file, field.table(), field.find(object),
+                         path.empty() ? std::string(field.key)
+                                      : absl::StrCat(path, ".", field.key),
+                         out);
   }
 }
 
@@ -173,7 +175,7 @@ void CheckMessageSizes(const replication::RaftOptions& raft,
 }
 
 // Validates the settings, and rejects options that only the simulator supports.
-void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
+void ValidateNodeFile(const NodeFile& file, DiagnosticsByPath* diagnostics) {
   const settings::ReplicationSpec& replication = file.replication;
   const std::string model = file.model();
   if (model == "raft") {
@@ -218,14 +220,15 @@ void Check(const NodeFile& file, DiagnosticsByPath* diagnostics) {
 }
 
 // Parses the part after the user name, such as "write(orders:,stock:):secret".
-bool ReadRights(Slice text, gateway::User* user) {
+bool ParsePermissions(Slice text, gateway::User* user) {
   gateway::Permissions& permissions = user->permissions;
-  permissions.administers = absl::ConsumePrefix(&text, "admin");
-  permissions.writes =
-      permissions.administers || absl::ConsumePrefix(&text, "write");
-  permissions.reads = permissions.writes || absl::ConsumePrefix(&text, "read");
+  permissions.can_administer = absl::ConsumePrefix(&text, "admin");
+  permissions.can_write =
+      permissions.can_administer || absl::ConsumePrefix(&text, "write");
+  permissions.can_read =
+      permissions.can_write || absl::ConsumePrefix(&text, "read");
   permissions.prefixes = {""};
-  if (!permissions.reads) return false;
+  if (!permissions.can_read) return false;
   if (absl::ConsumePrefix(&text, "(")) {
     const std::size_t end = text.find(')');
     if (end == Slice::npos) return false;
@@ -240,7 +243,7 @@ bool ReadRights(Slice text, gateway::User* user) {
   return !text.empty();
 }
 
-std::vector<Slice> WordsOf(const std::string& users) {
+std::vector<Slice> SplitUserSpecs(const std::string& users) {
   return absl::StrSplit(users, absl::ByAnyChar(" \t\r\n"),
                         absl::SkipWhitespace());
 }
@@ -262,7 +265,7 @@ std::string NodeFileText(const NodeFile& file) {
   std::string text =
       "# Settings of this node, read at startup. SIGHUP reloads log, members,\n"
       "# announce, password and users.\n";
-  Explain(file, NodeTable(), &file, "", &text);
+  AppendCommentedTable(file, NodeTable(), &file, "", &text);
   return text;
 }
 
@@ -277,7 +280,7 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
   }
   const bool malformed = log.has_errors();
   DiagnosticsByPath diagnostics(&document, &log);
-  if (!malformed) Check(*file, &diagnostics);
+  if (!malformed) ValidateNodeFile(*file, &diagnostics);
   if (!log.has_errors()) return absl::OkStatus();
   std::vector<settings::Diagnostic> mistakes = DiagnosticsOf(log, text, name);
   settings::HidePasswords(malformed, "before the first table", &mistakes);
@@ -291,13 +294,13 @@ absl::StatusOr<gateway::Users> ReadUsers(const std::string& text,
     users[gateway::kDefaultUser].needs_password = true;
     users[gateway::kDefaultUser].hashes = {password};
   }
-  for (const Slice word : WordsOf(text)) {
+  for (const Slice word : SplitUserSpecs(text)) {
     const std::pair<Slice, Slice> parts =
         absl::StrSplit(word, absl::MaxSplits(':', 1));
     const Slice name = parts.first;
     gateway::User user{.enabled = true};
     if (name.empty() || name == gateway::kDefaultUser ||
-        !ReadRights(parts.second, &user)) {
+        !ParsePermissions(parts.second, &user)) {
       // The message must not show passwords.
       return absl::InvalidArgumentError(absl::StrCat(
           "users: entry ", users.size(),
@@ -317,7 +320,7 @@ std::string ReplacePasswords(
     absl::FunctionRef<std::string(Slice user, Slice password)> replace) {
   const gateway::Users users = *ReadUsers(text);
   std::string replaced;
-  for (const Slice word : WordsOf(text)) {
+  for (const Slice word : SplitUserSpecs(text)) {
     const Slice name = word.substr(0, word.find(':'));
     const std::string& password = users.find(name)->second.hashes.front();
     absl::StrAppend(&replaced, replaced.empty() ? "" : " ",
@@ -326,7 +329,8 @@ std::string ReplacePasswords(
   return replaced;
 }
 
-std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b) {
+std::vector<std::string> DifferingSettings(const NodeFile& a,
+                                           const NodeFile& b) {
   std::vector<std::string> names;
   CollectDifferences(a, b, NodeTable(), &a, &b, "", &names);
   return names;

@@ -86,7 +86,8 @@ std::string ReplacePasswords(
     absl::FunctionRef<std::string(Slice user, Slice password)> replace);
 // The names of the settings whose values differ, except those of engines and
 // models that neither file selects.
-std::vector<std::string> Differences(const NodeFile& a, const NodeFile& b);
+std::vector<std::string> DifferingSettings(const NodeFile& a,
+                                           const NodeFile& b);
 
 }  // namespace wringer::daemon
 

@@ -26,7 +26,7 @@ static_assert(kLanes < posix::kClientsPerNode);  // the Monitor has the last id
 constexpr Nanos kDrainTimeout = 5 * kSecond;
 // How long a leader that shuts down tries to transfer its leadership.
 constexpr Nanos kTransferTimeout = 2 * kSecond;
-constexpr Nanos kDrainStep = 5 * kMillisecond;
+constexpr Nanos kDrainPollInterval = 5 * kMillisecond;
 // A replica is stuck if it executes nothing for this long although committed
 // entries are waiting.
 constexpr Nanos kStuckAfter = 5 * kSecond;
@@ -39,13 +39,13 @@ constexpr Nanos kDiskHangsAfter = 10 * kSecond;
 constexpr std::uint64_t kStampIntervalSeconds = 10;
 constexpr std::int64_t kDaySeconds = 24 * 3600;
 constexpr std::int64_t kCertificateWarningDays = 30;
-constexpr char kRecovering[] = "is recovering lost data from its peers";
+constexpr char kRecoveringMessage[] = "is recovering lost data from its peers";
 
 // The first operation id. It is random because a counter in the directory could
 // repeat after a restore from a backup. If two starts use 2^36 ids each, their
 // ids overlap with a probability of about 2^-25. The id is below 2^62, so that
 // the ids of all lanes stay below 2^63 (see wire::ExpiredTag).
-OpId FirstOp() { return OpId{posix::Entropy() >> 2 | 1}; }
+OpId RandomFirstOpId() { return OpId{posix::Entropy() >> 2 | 1}; }
 
 std::string SecondsText(Nanos d) {
   return absl::StrCat(d / kSecond, ".", d % kSecond / (100 * kMillisecond),
@@ -89,7 +89,8 @@ Process::~Process() = default;
 
 absl::Status Process::Start() {
   WR_ASSIGN_OR_RETURN(members_, MembersOf(options_, self_));
-  WR_ASSIGN_OR_RETURN(announced_, ReadMembers("announce", options_.announce));
+  WR_ASSIGN_OR_RETURN(announced_addresses_,
+                      ReadMembers("announce", options_.announce));
   WR_ASSIGN_OR_RETURN(tls_, LoadTls(options_.tls));
   WR_ASSIGN_OR_RETURN(const replica::ReplicaOptions replica,
                       ReplicaOptionsOf(options_, dir_->identity()));
@@ -107,16 +108,16 @@ absl::Status Process::Start() {
   WR_RETURN_IF_ERROR(StartReplica(replica));
   if (replica_->capabilities().has_log) {
     for (const auto& group : node_->replicas()) {
-      progress_[group->group()].at = started_;
+      progress_[group->group()].last_progress_at = started_;
     }
   }
-  world_->loop().Spawn("watch", [this] { Watch(); });
+  world_->loop().Spawn("watch", [this] { WatchGroupProgress(); });
   world_->loop().Spawn("probe", [this] { ProbeDisk(); });
   Monitor::Host* const host = this;
   monitor_.emplace(self_, world_.get(), node_.get(), bus_.get(), &members_,
                    host);
-  keys_.emplace(&world_->loop(), node_.get());
-  reloading_.emplace(&world_->loop());
+  key_counter_.emplace(&world_->loop(), node_.get());
+  reload_mutex_.emplace(&world_->loop());
   StartGateway();
   WR_RETURN_IF_ERROR(StartUsers());
   return Listen();
@@ -128,13 +129,13 @@ absl::StatusOr<posix::NetworkOptions> Process::NetworkOptionsOf() const {
   // A single node without an address has no peers, and none can be added.
   if (members_.at(self_).empty()) return network;
   WR_ASSIGN_OR_RETURN(network.secret, ReadSecret(dir_->path()));
-  network.listen = members_.at(self_);
+  network.listen_address = members_.at(self_);
   WR_ASSIGN_OR_RETURN(const posix::Address address,
-                      posix::ResolveAddress(network.listen));
+                      posix::ResolveAddress(network.listen_address));
   if (!options_.tls.authority.empty()) network.tls = tls_;
   if (!posix::IsLoopback(address.storage) && network.tls == nullptr) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "members has ", NodeName(self_), "=", network.listen,
+        "members has ", NodeName(self_), "=", network.listen_address,
         ", which other machines can reach: set tls.certificate, tls.key and "
         "tls.authority, or use 127.0.0.1"));
   }
@@ -154,22 +155,23 @@ absl::Status Process::StartReplica(const replica::ReplicaOptions& options) {
             "storage.lsm.open_tables is lowered to ", tables,
             ", which may slow reads down: raise `ulimit -Hn` or LimitNOFILE"));
   }
-  quorum_ = options.replication.quorum;
+  quorum_options_ = options.replication.quorum;
   bus_ = world_->network().Join(self_);
   env_ = world_->EnvOf(self_, bus_.get());
-  WR_ASSIGN_OR_RETURN(shard::Table initial_shards, TableOf(options_.split_at));
+  WR_ASSIGN_OR_RETURN(shard::Table initial_shards,
+                      ParseShardTable(options_.split_at));
   WR_RETURN_IF_ERROR(dir_->StoreSplitKeys(options_.split_at));
   groups_.emplace(std::move(initial_shards), dir_->path(),
                   [this](const replica::ReplicaHalted& h) { OnHalted(h); });
   WR_ASSIGN_OR_RETURN(
-      node_,
-      node::Node::Create(
-          groups_->NodeOf(options, Incarnation{dir_->identity().start_count},
-                          FirstOp()),
-          &env_, [this](GroupId group) -> replica::ReplicaObserver* {
-            if (group == kFirstDataGroup) return this;
-            return groups_->ObserverOf(group);
-          }));
+      node_, node::Node::Create(
+                 groups_->MakeNodeOptions(
+                     options, Incarnation{dir_->identity().start_count},
+                     RandomFirstOpId()),
+                 &env_, [this](GroupId group) -> replica::ReplicaObserver* {
+                   if (group == kFirstDataGroup) return this;
+                   return groups_->ObserverOf(group);
+                 }));
   replica_ = node_->replicas().front().get();
   node_->Boot();
   return absl::OkStatus();
@@ -180,22 +182,22 @@ void Process::StartGateway() {
   client::ClientOptions client;
   client.cluster = dir_->identity().cluster;
   for (const auto& [node, address] : members_) client.nodes.push_back(node);
-  client.register_level = capabilities.default_write;
+  client.session_open_level = capabilities.default_write_level;
   client.incarnation = Incarnation{dir_->identity().start_count};
   // Reads that any replica may answer stay in this process, and need no leader.
-  client.read_routing = client::ReadRouting::kHome;
+  client.read_routing = client::ReadRouting::kHomeNode;
   client.reads_before_session = true;
-  client.home = self_;
+  client.home_node = self_;
   client.overload_protection = options_.overload.protection;
   // Each lane detects a dead leader through this timeout.
   client.attempt_timeout = members_.size() == 1 ? kSecond : 300 * kMillisecond;
   client.deadline = options_.command_timeout;
   client.leaderless = !capabilities.has_leader;
-  client.sessions = capabilities.has_log;
+  client.uses_sessions = capabilities.has_log;
   if (client.leaderless) {
     // Wait longer than the coordinator does: it answers after request_timeout,
     // even if no replica replied.
-    client.attempt_timeout = 2 * quorum_.request_timeout;
+    client.attempt_timeout = 2 * quorum_options_.request_timeout;
     client.deadline = std::max(client.deadline, 2 * client.attempt_timeout);
   }
   std::vector<env::Env*> parties;
@@ -206,8 +208,8 @@ void Process::StartGateway() {
         world_->EnvOf(party, lane_buses_.back().get())));
     parties.push_back(lane_envs_.back().get());
   }
-  lanes_.emplace(groups_->ClientOf(client), std::move(parties), FirstOp(),
-                 FirstOp());
+  lanes_.emplace(groups_->MakeClientOptions(client), std::move(parties),
+                 RandomFirstOpId(), RandomFirstOpId());
   const bool joins = !client.leaderless && !groups_->has_multiple_groups();
   batching_.emplace(&*lanes_, &world_->loop(), joins,
                     [this](Slice key, gateway::LocalValue* found) {
@@ -222,12 +224,12 @@ void Process::StartGateway() {
   gateway.deadline = client.deadline;
   gateway.leaderless = client.leaderless;
   const auto& operations = capabilities.operations;
-  gateway.merges =
+  gateway.merges_counters =
       client.leaderless && std::find(operations.begin(), operations.end(),
                                      wire::OpKind::kBatch) != operations.end();
   gateway.redirect = options_.redirect && !client.leaderless;
-  gateway.write_level = capabilities.default_write;
-  gateway.read_level = capabilities.default_read;
+  gateway.write_level = capabilities.default_write_level;
+  gateway.read_level = capabilities.default_read_level;
   gateway.write_levels = capabilities.write_levels;
   gateway.read_levels = capabilities.read_levels;
   gateway.config = {{"appendonly", "yes"},
@@ -254,18 +256,19 @@ absl::Status Process::StartUsers() {
                  [this] { OnUsersChanged(); });
   WR_ASSIGN_OR_RETURN(gateway::Users declared, UsersOf(options_));
   WR_RETURN_IF_ERROR(users_->Start(std::move(declared)));
-  gateway_->options.users = users_->Valid();
+  gateway_->options.users = users_->EffectiveUsers();
   accounts_.emplace(
       world_.get(), &*gateway_, &*users_,
-      Accounts::Peers{
-          .heard = [this] { return monitor_->KnowsUsers(); },
-          .agree = [this] { return monitor_->UsersArePropagated(); }});
+      Accounts::PeerUserState{
+          .knows_users = [this] { return monitor_->KnowsUsers(); },
+          .users_are_propagated =
+              [this] { return monitor_->UsersArePropagated(); }});
   gateway_->accounts = &*accounts_;
   return absl::OkStatus();
 }
 
 void Process::OnUsersChanged() {
-  gateway_->options.users = users_->Valid();
+  gateway_->options.users = users_->EffectiveUsers();
   for (const auto& [id, connection] : gateway_->connections) {
     connection->OnUsersChanged();
   }
@@ -281,14 +284,15 @@ absl::Status Process::Listen() {
                       posix::ResolveAddress(options_.listen.clients));
   gateway_->options.is_public = !posix::IsLoopback(clients.address.storage);
   WR_ASSIGN_OR_RETURN(
-      clients_, ClientServer::Create(clients, &world_->loop(), &*gateway_));
+      client_server_,
+      ClientServer::Create(clients, &world_->loop(), &*gateway_));
   if (options_.listen.metrics.empty()) return absl::OkStatus();
   WR_ASSIGN_OR_RETURN(const posix::Address address,
                       posix::ResolveAddress(options_.listen.metrics));
-  WR_ASSIGN_OR_RETURN(status_, StatusServer::Create(address, &world_->loop(),
-                                                    [this](Slice path) {
-                                                      return PageOf(path);
-                                                    }));
+  WR_ASSIGN_OR_RETURN(
+      status_server_,
+      StatusServer::Create(address, &world_->loop(),
+                           [this](Slice path) { return PageOf(path); }));
   return absl::OkStatus();
 }
 
@@ -299,7 +303,7 @@ int Process::Run() {
   return exit_code_;
 }
 
-void Process::End(int code) {
+void Process::StopWithExitCode(int code) {
   exit_code_ = code;
   world_->loop().Stop();
 }
@@ -316,11 +320,11 @@ void Process::OnSignal(int signal) {
   if (drain_until_ != 0) {
     world_->log().LogAlways("node.stopped",
                             absl::StrCat("immediately, after a second ", name));
-    return End(kExitStopped);
+    return StopWithExitCode(kExitStopped);
   }
   world_->log().LogAlways("node.stopping",
                           absl::StrCat(name, ": finishing open requests"));
-  clients_->Drain();
+  client_server_->Drain();
   const Nanos now = world_->loop().Monotonic();
   drain_until_ = now + kDrainTimeout;
   if (members_.size() > 1 && LeadsAny()) {
@@ -332,11 +336,12 @@ void Process::OnSignal(int signal) {
 
 void Process::OnTimer(std::uint64_t) {
   const Nanos now = world_->loop().Monotonic();
-  const bool busy = batching_->waiting() || lanes_->outstanding() > 0 ||
-                    clients_->unread() > 0 ||
+  const bool busy = batching_->has_unsent_batch() ||
+                    lanes_->outstanding_operations() > 0 ||
+                    client_server_->unread_reply_bytes() > 0 ||
                     (now < transfer_until_ && LeadsAny());
   if (now < drain_until_ && busy) {
-    world_->loop().ArmTimer(kDrainStep, this, 0);
+    world_->loop().ArmTimer(kDrainPollInterval, this, 0);
     return;
   }
   for (const auto& replica : node_->replicas()) {
@@ -345,12 +350,12 @@ void Process::OnTimer(std::uint64_t) {
                     CommitHintOf(*replica, options_));
   }
   world_->log().LogAlways("node.stopped", "");
-  End(kExitStopped);
+  StopWithExitCode(kExitStopped);
 }
 
 // ---- changes while the node runs ----
 
-absl::Status Process::LoadKeys() {
+absl::Status Process::LoadSecretAndTls() {
   WR_ASSIGN_OR_RETURN(const auto renewed, LoadTls(options_.tls));
   if (!members_.at(self_).empty()) {
     WR_ASSIGN_OR_RETURN(const std::string secret, ReadSecret(dir_->path()));
@@ -361,10 +366,12 @@ absl::Status Process::LoadKeys() {
   return absl::OkStatus();
 }
 
-std::string Process::ReloadKeys() { return std::string(LoadKeys().message()); }
+std::string Process::ReloadKeys() {
+  return std::string(LoadSecretAndTls().message());
+}
 
 absl::Status Process::Reload() {
-  const env::MutexLock lock(&*reloading_);
+  const env::MutexLock lock(&*reload_mutex_);
   WR_ASSIGN_OR_RETURN(const NodeFile file, reload_options_());
   WR_ASSIGN_OR_RETURN(Members members, MembersOf(file, self_));
   WR_ASSIGN_OR_RETURN(auto announced, ReadMembers("announce", file.announce));
@@ -381,17 +388,17 @@ absl::Status Process::Reload() {
   WR_RETURN_IF_ERROR(users.status());
   WR_RETURN_IF_ERROR(posix::LogTrace(&world_->loop(), "").SetLevel(file.log));
   // Other names of files need a restart, because they may turn TLS on or off.
-  if (file.tls == options_.tls) WR_RETURN_IF_ERROR(LoadKeys());
+  if (file.tls == options_.tls) WR_RETURN_IF_ERROR(LoadSecretAndTls());
   world_->log().SetLevel(file.log).IgnoreError();  // checked above
   options_.log = file.log;
-  announced_ = std::move(announced);
+  announced_addresses_ = std::move(announced);
   if (members != members_) ApplyMembers(std::move(members));
   options_.members = file.members;
   options_.announce = file.announce;
   options_.password = logins.password;
   options_.users = logins.users;
   if (other_users) users_->SetDeclared(*std::move(users));
-  const std::vector<std::string> left = Differences(options_, file);
+  const std::vector<std::string> left = DifferingSettings(options_, file);
   world_->log().LogAlways(
       "node.reload", left.empty() ? "done"
                                   : absl::StrCat("restart required to apply ",
@@ -443,7 +450,7 @@ std::string Process::SendAdminCommand(
   if (!LeadsAny()) return std::string(give(replica_));
   std::string refused;
   for (const auto& replica : node_->replicas()) {
-    if (!replica->leads()) continue;
+    if (!replica->is_leader()) continue;
     const Slice why = give(replica.get());
     if (refused.empty()) refused = std::string(why);
   }
@@ -451,7 +458,7 @@ std::string Process::SendAdminCommand(
 }
 
 std::string Process::BackUp(Slice after) {
-  if (!Leads()) return "is not the leader";
+  if (!LeadsFirstGroup()) return "is not the leader";
   if (backup_running_) return "is already writing a backup";
   BackupPosition begin{.cluster = dir_->identity().cluster};
   if (!after.empty()) {
@@ -493,7 +500,7 @@ std::vector<gateway::GatewayHost::Member> Process::Nodes() {
   const NodeId leader = HasLeader() ? Leader() : self_;
   std::vector<Member> members;
   if (leader == kNoNode) return members;
-  for (const auto& [node, address] : announced_) {
+  for (const auto& [node, address] : announced_addresses_) {
     members.push_back(
         {.node = node,
          .address = address,
@@ -507,7 +514,7 @@ std::vector<gateway::GatewayHost::Member> Process::Nodes() {
     // The leader's address is not known. Name this node instead, because any
     // node accepts all commands.
     return {{.node = self_,
-             .address = clients_->listen_address(),
+             .address = client_server_->listen_address(),
              .leads = true,
              .applied = std::int64_t(replica_->applied().index.value())}};
   }
@@ -517,8 +524,8 @@ std::vector<gateway::GatewayHost::Member> Process::Nodes() {
 
 void Process::OnWebRequest(Slice from) {
   const Nanos now = world_->loop().Monotonic();
-  if (now < next_warning_) return;
-  next_warning_ = now + 60 * kSecond;
+  if (now < next_http_warning_at_) return;
+  next_http_warning_at_ = now + 60 * kSecond;
   world_->log().LogAlways(
       "client.refused",
       absl::StrCat(from,
@@ -534,17 +541,17 @@ void Process::SetHasServed() {
   const absl::Status has_served = dir_->SetHasServed();
   if (has_served.ok()) return;
   world_->log().LogAlways("node.halted", has_served.message());
-  End(kExitDiskFailed);
+  StopWithExitCode(kExitDiskFailed);
 }
 
-void Process::Watch() {
+void Process::WatchGroupProgress() {
   for (std::uint64_t seconds = 1;; ++seconds) {
     world_->loop().Sleep(kSecond);
     // Writes to deleted files succeed, so the node would go on acknowledging.
     if (::access(dir_->path().c_str(), F_OK) != 0 && errno == ENOENT) {
       world_->log().LogAlways("node.halted",
                               "its directory was removed or renamed");
-      return End(kExitDiskFailed);
+      return StopWithExitCode(kExitDiskFailed);
     }
     WatchSpace();
     if (seconds % kDaySeconds == 1) WatchCertificate();
@@ -558,7 +565,7 @@ void Process::Watch() {
       const replication::Status* const status = replica->status();
       if (applied != progress.applied || status == nullptr ||
           status->commit <= applied.index) {
-        progress.at = world_->loop().Monotonic();
+        progress.last_progress_at = world_->loop().Monotonic();
       }
       if (std::exchange(progress.applied, applied) == applied) continue;
       const GroupId group = replica->group();
@@ -587,13 +594,13 @@ void Process::ProbeDisk() {
   const std::string path = dir_->path() + "/probe";
   for (;;) {
     world_->loop().Sleep(kProbeInterval);
-    probe_began_ = world_->loop().Monotonic();
+    disk_probe_began_at_ = world_->loop().Monotonic();
     // Only the time matters: a replica halts if its own writes fail.
     world_->disk_pool().Run([&path] {
       const posix::Fd file = posix::OpenFile(path, O_WRONLY | O_CREAT);
       if (::pwrite(file.get(), "\n", 1, 0) == 1) ::fdatasync(file.get());
     });
-    probe_began_ = 0;
+    disk_probe_began_at_ = 0;
   }
 }
 
@@ -615,16 +622,18 @@ void Process::OnServing(const replica::ReplicaView& view) {
       "node.serving",
       absl::StrCat("after ", SecondsText(uptime()), ", log up to ",
                    view.log_last.index.value(), "   clients ",
-                   clients_->listen_address(), "   metrics ",
-                   status_ == nullptr ? "off" : status_->listen_address()));
-  if (!dir_->copied() || members_.size() == 1) return;
+                   client_server_->listen_address(), "   metrics ",
+                   status_server_ == nullptr
+                       ? "off"
+                       : status_server_->listen_address()));
+  if (!dir_->is_restored_copy() || members_.size() == 1) return;
   world_->log().LogAlways(
       "node.restored",
       "this node's files were copied from elsewhere and may be stale: the node "
       "catches up with its peers before it votes");
 }
 
-void Process::OnRole(const replica::RoleChanged& change) {
+void Process::OnRoleChanged(const replica::RoleChanged& change) {
   if (change.role != replication::Role::kLeader) return;
   world_->log().LogAlways("raft.leader",
                           absl::StrCat("term=", change.term.value(), " after ",
@@ -638,7 +647,7 @@ void Process::OnHalted(const replica::ReplicaHalted& halted) {
                         ? RestartReason::kNoSpace
                     : damaged ? RestartReason::kCorruption
                               : RestartReason::kNo;
-  End(kExitDiskFailed);
+  StopWithExitCode(kExitDiskFailed);
 }
 
 void Process::OnRejectedAsNonMember(NodeId by, bool certain) {
@@ -648,7 +657,7 @@ void Process::OnRejectedAsNonMember(NodeId by, bool certain) {
         absl::StrCat("this node is not a member, according to ", NodeName(by),
                      ": it was removed, or is missing from `members` in the "
                      "other nodes' node.toml"));
-    return End(kExitTemporaryFailure);
+    return StopWithExitCode(kExitTemporaryFailure);
   }
   // Without the file, the next start would learn the same from the members.
   CreateMarkerFile(dir_->path(), "removed").IgnoreError();
@@ -656,14 +665,15 @@ void Process::OnRejectedAsNonMember(NodeId by, bool certain) {
       "node.removed",
       absl::StrCat("this node was removed from its cluster, according to ",
                    NodeName(by), ". Shutting down; delete its directory"));
-  End(kExitBadDataDir);
+  StopWithExitCode(kExitBadDataDir);
 }
 
 // ---- health ----
 
 Problem Process::OwnProblem() const {
   const Nanos now = world_->loop().Monotonic();
-  if (probe_began_ != 0 && now - probe_began_ > kDiskHangsAfter) {
+  if (disk_probe_began_at_ != 0 &&
+      now - disk_probe_began_at_ > kDiskHangsAfter) {
     return Problem::kDiskHangs;
   }
   if (disk_full_) return Problem::kDiskFull;
@@ -678,7 +688,7 @@ Problem Process::OwnProblem() const {
 std::string Process::WhyNotHealthy() const {
   if (HasMarkerFile(dir_->path(), "importing")) return "is importing a backup";
   if (std::string why = WhyNotServing(); !why.empty()) return why;
-  if (IsRecovering()) return kRecovering;
+  if (IsRecovering()) return kRecoveringMessage;
   const Problem problem = monitor_->problem();
   // Clients of a single node have no other one for reads and deletions.
   const bool stays = problem == Problem::kDiskFull && members_.size() == 1;
@@ -693,7 +703,7 @@ NodeId Process::Leader() const {
 bool Process::LeadsAny() const {
   const auto& all = node_->replicas();
   return std::any_of(all.begin(), all.end(),
-                     [](const auto& replica) { return replica->leads(); });
+                     [](const auto& replica) { return replica->is_leader(); });
 }
 
 std::string Process::WhyNotServing() const {
@@ -714,12 +724,12 @@ std::string Process::WhyNotServing() const {
                world_->network().connected(member.first);
       }));
   // Reads and writes need this many of the n copies of a key.
-  const std::size_t needed = std::max(quorum_.w, quorum_.r);
-  if (members_.size() - reached > quorum_.n - needed) {
+  const std::size_t needed = std::max(quorum_options_.w, quorum_options_.r);
+  if (members_.size() - reached > quorum_options_.n - needed) {
     return absl::StrCat("reaches only ", reached, " of ", members_.size(),
                         " nodes");
   }
-  return replica_->status()->lost_data ? kRecovering : "";
+  return replica_->status()->lost_data ? kRecoveringMessage : "";
 }
 
 bool Process::IsRecovering() const {
@@ -736,7 +746,7 @@ std::string Process::WhyNoLeader(const replication::Status& status) const {
     return "no leader; this node's log is corrupt or missing. Use another "
            "copy of its directory, or save what is left with `wringerd export`";
   }
-  return dir_->copied()
+  return dir_->is_restored_copy()
              ? "no leader; this node was restored from a copy, which may be "
                "stale, so it needs the other nodes: start all of them. "
                "If `members` names a node that was removed or never became a "
@@ -747,8 +757,8 @@ std::string Process::WhyNoLeader(const replication::Status& status) const {
 std::string Process::WhyBehind(const replica::Replica& replica) const {
   const LogIndex applied = replica.applied().index;
   const LogIndex commit = replica.status()->commit;
-  const Nanos stuck =
-      world_->loop().Monotonic() - progress_.at(replica.group()).at;
+  const Nanos stuck = world_->loop().Monotonic() -
+                      progress_.at(replica.group()).last_progress_at;
   if (commit <= applied || stuck < kStuckAfter) return "";
   return absl::StrCat("has applied nothing for ", stuck / kSecond,
                       " s; pending entries: ", commit - applied);
@@ -769,7 +779,8 @@ Page Process::PageOf(Slice path) const {
     if (replica->status() == nullptr) continue;
     const GroupHealth health = monitor_->HealthOf(*replica);
     absl::StrAppend(&page.text, "group ", replica->group().value(),
-                    " tolerates ", Pluralize(health.tolerance, "more failure"));
+                    " tolerates ",
+                    Pluralize(health.tolerated_failures, "more failure"));
     for (const auto& [node, why] : health.problems) {
       absl::StrAppend(&page.text, "; ", NodeName(node), " ", TextOf(why));
     }

@@ -95,16 +95,16 @@ class Process final : private replica::ReplicaObserver,
   // password. May yield.
   absl::Status Reload();
   // Reads the secret and the files of [tls] again. Changes nothing on failure.
-  absl::Status LoadKeys();
+  absl::Status LoadSecretAndTls();
   void ApplyMembers(Members members);
   // Polls while the node shuts down.
   void OnTimer(std::uint64_t cookie) override;
-  void End(int code);
+  void StopWithExitCode(int code);
 
   void SetHasServed();
   // Runs on a fiber. Every second, it saves each group's committed position and
   // records whether the group is making progress.
-  void Watch();
+  void WatchGroupProgress();
   // Logs a line when the disk becomes too full for writes, and when it has
   // enough space again.
   void WatchSpace();
@@ -115,13 +115,11 @@ class Process final : private replica::ReplicaObserver,
   void WatchCertificate();
 
   // replica::ReplicaObserver.
-  void OnPromise(const replica::PromisingMessageSent&) override {
-    SetHasServed();
-  }
+  void OnPromise(const replica::PromiseSent&) override { SetHasServed(); }
   void OnApplied(const replica::EntryApplied&) override { SetHasServed(); }
   void OnStoreChanged(const replica::StoreChanged&) override { SetHasServed(); }
   void OnServing(const replica::ReplicaView& view) override;
-  void OnRole(const replica::RoleChanged& change) override;
+  void OnRoleChanged(const replica::RoleChanged& change) override;
   void OnHalted(const replica::ReplicaHalted& halted) override;
 
   // gateway::GatewayHost.
@@ -141,7 +139,7 @@ class Process final : private replica::ReplicaObserver,
   std::string UsersText() const override {
     return UserListText(users_->list());
   }
-  void OnUsers(Slice text) override { users_->Offer(text); }
+  void OnUsers(Slice text) override { users_->AdoptIfNewer(text); }
   void OnRejectedAsNonMember(NodeId by, bool certain) override;
 
   Page PageOf(Slice path) const;
@@ -149,11 +147,11 @@ class Process final : private replica::ReplicaObserver,
   std::string WhyNotHealthy() const;
   // process_metrics.cc
   std::string Metrics() const;
-  void AddReplica(MetricsText& text) const;
-  void AddHealth(MetricsText& text) const;
+  void AddReplicaMetrics(MetricsText& text) const;
+  void AddHealthMetrics(MetricsText& text) const;
   Section ServerInfo() const;
   Section ReplicationInfo() const;
-  bool Leads() const { return replica_->leads(); }
+  bool LeadsFirstGroup() const { return replica_->is_leader(); }
   bool LeadsAny() const;
   // Calls `give`, which sends an admin command, for each replica that leads; if
   // none does, for replica_. Returns the first error message, or "".
@@ -176,7 +174,7 @@ class Process final : private replica::ReplicaObserver,
   const std::unique_ptr<DataDir> dir_;
   const NodeId self_;
   Members members_;
-  Members announced_;  // the members' addresses for clients
+  Members announced_addresses_;  // the members' addresses for clients
   std::shared_ptr<posix::TlsContext> tls_;  // null: no encryption
   std::unique_ptr<posix::World> world_;
   std::unique_ptr<env::MessageBus> bus_;
@@ -185,7 +183,7 @@ class Process final : private replica::ReplicaObserver,
   std::unique_ptr<node::Node> node_;
   replica::Replica* replica_ = nullptr;  // in the first data group
   std::optional<Monitor> monitor_;
-  replication::QuorumOptions quorum_;  // for the leaderless model
+  replication::QuorumOptions quorum_options_;  // for the leaderless model
   std::vector<std::unique_ptr<env::MessageBus>> lane_buses_;
   std::vector<std::unique_ptr<env::Env>> lane_envs_;
   std::optional<gateway::Lanes> lanes_;
@@ -193,21 +191,21 @@ class Process final : private replica::ReplicaObserver,
   std::optional<gateway::Gateway> gateway_;
   std::optional<UserStore> users_;
   std::optional<Accounts> accounts_;
-  std::optional<KeyCounter> keys_;
-  std::optional<env::Mutex> reloading_;
-  std::unique_ptr<ClientServer> clients_;
-  std::unique_ptr<StatusServer> status_;
+  std::optional<KeyCounter> key_counter_;
+  std::optional<env::Mutex> reload_mutex_;
+  std::unique_ptr<ClientServer> client_server_;
+  std::unique_ptr<StatusServer> status_server_;
   std::unique_ptr<posix::Signals> signals_;
   Nanos started_ = 0;
   Nanos drain_until_ = 0;  // 0 until a signal arrives
   Nanos transfer_until_ = 0;
   bool disk_full_ = false;
-  Nanos probe_began_ = 0;   // 0 unless ProbeDisk waits for the disk
-  Nanos next_warning_ = 0;  // limits HTTP warnings to one per minute
+  Nanos disk_probe_began_at_ = 0;   // 0 unless ProbeDisk waits for the disk
+  Nanos next_http_warning_at_ = 0;  // limits HTTP warnings to one per minute
   struct Progress {
     LogPosition applied;
     // When the group last executed an entry, or had nothing to execute.
-    Nanos at = 0;
+    Nanos last_progress_at = 0;
   };
   std::map<GroupId, Progress> progress_;
   int exit_code_ = kExitStopped;

@@ -13,9 +13,9 @@
 namespace wringer::daemon {
 namespace {
 
-constexpr Slice kGroup = "group=\"2\"";
+constexpr Slice kFirstGroupLabel = "group=\"2\"";
 
-std::string LabelOf(const replica::Replica& replica) {
+std::string GroupLabel(const replica::Replica& replica) {
   return absl::StrCat("group=\"", replica.group().value(), "\"");
 }
 
@@ -37,20 +37,30 @@ void AddMembers(const replication::Status& status, Slice group,
   list(status.demoted, "demoted");
 }
 
+void AddLoopMetrics(const posix::LoopStats& loop, MetricsText& text) {
+  text.Counter("loop_turns_total", "Event loop iterations").Add(loop.turns);
+  text.Counter("loop_slow_turns_total",
+               "Event loop iterations that took more than 10 ms")
+      .Add(loop.slow_turns);
+  text.Gauge("loop_longest_turn_microseconds",
+             "Longest event loop iteration so far")
+      .Add(std::uint64_t(loop.longest_turn / kMicrosecond));
+}
+
 void AddRequests(const gateway::GatewayStats& stats, MetricsText& text) {
   text.Counter("requests_total", "Client commands").Add(stats.commands);
   text.Counter("requests_failed_total", "Commands that were not executed")
-      .Add(stats.failed);
+      .Add(stats.failed_commands);
   text.Counter("requests_unknown_total",
                "Commands that may have taken effect, without a response")
-      .Add(stats.unknown);
+      .Add(stats.unknown_outcomes);
   text.Counter("commands_total", "Client commands, by name");
   for (const resp::CommandInfo& command : resp::AllCommands()) {
-    const std::uint64_t count = stats.by_command[std::size_t(command.id)];
+    const std::uint64_t count = stats.calls_by_command[std::size_t(command.id)];
     if (count == 0) continue;
     text.Add(absl::StrCat("command=\"", command.name, "\""), count);
   }
-  text.Durations("request_duration_seconds",
+  text.Histogram("request_duration_seconds",
                  "Latency of commands that access keys");
   using gateway::RequestKind;
   for (const auto& [work, name] : {std::pair(RequestKind::kRead, "read"),
@@ -66,7 +76,7 @@ void AddOverload(const node::Node& node, MetricsText& text) {
                "Requests that a group refused as overloaded, or dropped "
                "because their deadline had passed");
   for (const auto& replica : node.replicas()) {
-    const std::string group = LabelOf(*replica);
+    const std::string group = GroupLabel(*replica);
     text.Add(group + ",action=\"refused\"", replica->counters().requests_shed);
     text.Add(group + ",action=\"dropped\"",
              replica->counters().requests_expired);
@@ -106,7 +116,7 @@ std::vector<std::string> CpuInfo(const rusage& used) {
 std::vector<std::string> KeyspaceInfo(const KeyCounter::Count& count) {
   if (count.keys == 0) return {};
   const std::uint64_t mean =
-      count.seconds_left / std::max<std::uint64_t>(1, count.expiring);
+      count.total_ttl_seconds / std::max<std::uint64_t>(1, count.expiring);
   return {absl::StrCat("db0:keys=", count.keys, ",expires=", count.expiring,
                        ",avg_ttl=", 1000 * mean)};
 }
@@ -116,7 +126,7 @@ std::vector<std::string> KeyspaceInfo(const KeyCounter::Count& count) {
 // ---- INFO ----
 
 gateway::GatewayHost::Section Process::ServerInfo() const {
-  const std::string address = clients_->listen_address();
+  const std::string address = client_server_->listen_address();
   return {"Server",
           {"redis_version:7.0.15", absl::StrCat("wringer_version:", WR_VERSION),
            absl::StrCat("wringer_model:", options_.model()),
@@ -135,18 +145,20 @@ gateway::GatewayHost::Section Process::ReplicationInfo() const {
   if (!HasLeader())
     return {"Replication", {"role:master", "connected_slaves:0"}};
   const std::uint64_t applied = replica_->applied().index.value();
-  std::vector<std::string> lines = {Leads() ? "role:master" : "role:slave"};
+  std::vector<std::string> lines = {LeadsFirstGroup() ? "role:master"
+                                                      : "role:slave"};
   std::size_t followers = 0;
   for (const auto& [node, peer] : members_) {
     if (node == self_ || !world_->network().connected(node)) continue;
-    const auto [host, port] =
-        HostAndPort(announced_.contains(node) ? announced_.at(node) : peer);
+    const auto [host, port] = HostAndPort(announced_addresses_.contains(node)
+                                              ? announced_addresses_.at(node)
+                                              : peer);
     if (node == Leader()) {
       lines.push_back(absl::StrCat("master_host:", host));
       lines.push_back(absl::StrCat("master_port:", port));
     }
     const Report* const report = monitor_->ReportOf(node);
-    if (!Leads() || report == nullptr ||
+    if (!LeadsFirstGroup() || report == nullptr ||
         !report->groups.contains(kFirstDataGroup))
       continue;
     lines.push_back(absl::StrCat(
@@ -154,7 +166,7 @@ gateway::GatewayHost::Section Process::ReplicationInfo() const {
         ",state=online,offset=",
         report->groups.at(kFirstDataGroup).durable.value(), ",lag=0"));
   }
-  if (!Leads()) {
+  if (!LeadsFirstGroup()) {
     lines.push_back(
         absl::StrCat("master_link_status:",
                      world_->network().connected(Leader()) ? "up" : "down"));
@@ -183,41 +195,43 @@ std::vector<gateway::GatewayHost::Section> Process::Info() {
         disk_full_ ? "aof_last_write_status:err" : "aof_last_write_status:ok",
         absl::StrCat("rdb_bgsave_in_progress:", backup_running_ ? 1 : 0)}},
       {"Stats",
-       {absl::StrCat("total_net_input_bytes:", clients_->received_bytes()),
-        absl::StrCat("total_net_output_bytes:", clients_->sent_bytes()),
-        absl::StrCat("rejected_connections:", clients_->rejected()),
+       {absl::StrCat("total_net_input_bytes:",
+                     client_server_->received_bytes()),
+        absl::StrCat("total_net_output_bytes:", client_server_->sent_bytes()),
+        absl::StrCat("rejected_connections:",
+                     client_server_->rejected_connections()),
         absl::StrCat("expired_keys:", expired)}},
       ReplicationInfo(),
       {"CPU", CpuInfo(used)},
       {"Cluster",
        {absl::StrCat("cluster_enabled:", options_.redirect ? 1 : 0)}},
       // A leaderless node has only some of the keys.
-      {"Keyspace",
-       KeyspaceInfo(HasLeader() ? keys_->Latest() : KeyCounter::Count())}};
+      {"Keyspace", KeyspaceInfo(HasLeader() ? key_counter_->Latest()
+                                            : KeyCounter::Count())}};
 }
 
 // ---- /metrics ----
 
-void Process::AddReplica(MetricsText& text) const {
+void Process::AddReplicaMetrics(MetricsText& text) const {
   // Adds one value for each group that has started.
   const auto gauge = [&](Slice name, Slice about, auto value) {
     text.Gauge(name, about);
     for (const auto& replica : node_->replicas()) {
-      if (replica->status() != nullptr) value(*replica, LabelOf(*replica));
+      if (replica->status() != nullptr) value(*replica, GroupLabel(*replica));
     }
   };
   text.Gauge(
           "serving",
           "1 if clients can use this node; disk_full may still refuse writes")
-      .Add(kGroup, WhyNotServing().empty() ? 1 : 0);
+      .Add(kFirstGroupLabel, WhyNotServing().empty() ? 1 : 0);
   text.Gauge("recovering",
              "1 while this node is recovering lost data from its peers")
-      .Add(kGroup, IsRecovering() ? 1 : 0);
+      .Add(kFirstGroupLabel, IsRecovering() ? 1 : 0);
   if (HasLeader()) {
     gauge("role", "1 if this node leads the group",
           [&](const replica::Replica& replica, Slice group) {
             text.Add(absl::StrCat(group, ",role=\"leader\""),
-                     replica.leads() ? 1 : 0);
+                     replica.is_leader() ? 1 : 0);
           });
     gauge("leader", "Node number of the leader; 0 if unknown",
           [&](const replica::Replica& replica, Slice group) {
@@ -245,7 +259,8 @@ void Process::AddReplica(MetricsText& text) const {
         });
   text.Gauge("restored_copy",
              "1 if this process found files that were copied from elsewhere")
-      .Add(kGroup, dir_->copied() && members_.size() > 1 ? 1 : 0);
+      .Add(kFirstGroupLabel,
+           dir_->is_restored_copy() && members_.size() > 1 ? 1 : 0);
   AddOverload(*node_, text);
   if (!replica_->capabilities().has_log) return;
   gauge("log_index", "Index of the last log entry",
@@ -267,7 +282,7 @@ void Process::AddReplica(MetricsText& text) const {
         });
 }
 
-void Process::AddHealth(MetricsText& text) const {
+void Process::AddHealthMetrics(MetricsText& text) const {
   text.Gauge("healthy", "1 if /health is ok")
       .Add(WhyNotHealthy().empty() ? 1 : 0);
   text.Gauge("disk_hangs", "1 if a sync on this node has been stalled for 10 s")
@@ -275,12 +290,13 @@ void Process::AddHealth(MetricsText& text) const {
   std::map<std::string, GroupHealth> groups;  // by label
   for (const auto& replica : node_->replicas()) {
     if (replica->status() == nullptr) continue;
-    groups[LabelOf(*replica)] = monitor_->HealthOf(*replica);
+    groups[GroupLabel(*replica)] = monitor_->HealthOf(*replica);
   }
   text.Gauge("failure_tolerance",
              "Number of further node failures that the group can tolerate, "
              "according to its leader");
-  for (const auto& [group, health] : groups) text.Add(group, health.tolerance);
+  for (const auto& [group, health] : groups)
+    text.Add(group, health.tolerated_failures);
   text.Gauge("member_problem", "1 for each unhealthy member of the group");
   for (const auto& [group, health] : groups) {
     for (const auto& [node, problem] : health.problems) {
@@ -291,13 +307,13 @@ void Process::AddHealth(MetricsText& text) const {
   }
   text.Counter("peer_messages_refused_total",
                "Messages rejected because the sender is not a member")
-      .Add(monitor_->filter().refused());
+      .Add(monitor_->filter().refused_messages());
 }
 
 std::string Process::Metrics() const {
   MetricsText text;
-  AddReplica(text);
-  AddHealth(text);
+  AddReplicaMetrics(text);
+  AddHealthMetrics(text);
   std::uint64_t live_bytes = 0;
   std::uint64_t checkpoints = 0;
   // If the cluster has lost writes that this node had executed, the node keeps
@@ -308,7 +324,7 @@ std::string Process::Metrics() const {
   for (const auto& replica : node_->replicas()) {
     const std::string kept =
         absl::StrCat("g", replica->group().value(), "/log.damaged");
-    text.Add(LabelOf(*replica), HasMarkerFile(dir_->path(), kept) ? 1 : 0);
+    text.Add(GroupLabel(*replica), HasMarkerFile(dir_->path(), kept) ? 1 : 0);
     live_bytes += replica->engine_stats().live_bytes;
     checkpoints += replica->engine_stats().checkpoints;
   }
@@ -325,20 +341,21 @@ std::string Process::Metrics() const {
                "Unix time at which the certificate of this node expires")
         .Add(std::uint64_t(tls_->Expiry()));
   }
-  text.Gauge("connections", "Open client connections").Add(clients_->size());
+  text.Gauge("connections", "Open client connections")
+      .Add(client_server_->connection_count());
   text.Counter("connections_total", "Accepted client connections")
       .Add(gateway_->stats.connections);
   text.Counter("clients_turned_away_total",
                "Client connections rejected at the connection limit")
-      .Add(clients_->rejected());
+      .Add(client_server_->rejected_connections());
   text.Counter("clients_closed_total", "Clients that were disconnected")
-      .Add("reason=\"slow\"", clients_->closed_slow())
-      .Add("reason=\"memory\"", clients_->closed_large());
+      .Add("reason=\"slow\"", client_server_->slow_clients_closed())
+      .Add("reason=\"memory\"", client_server_->large_clients_closed());
   text.Gauge("clients_held_bytes", "Memory used by client commands and replies")
-      .Add(clients_->held_bytes());
+      .Add(client_server_->buffered_bytes());
   AddRequests(gateway_->stats, text);
   text.Counter("auth_failures_total", "Failed authentication attempts")
-      .Add(gateway_->denials.logins);
+      .Add(gateway_->denials.denied_logins);
   text.Gauge("users_version",
              "Version of the user list; 0 if it comes from node.toml")
       .Add(UsersVersion());
@@ -347,20 +364,14 @@ std::string Process::Metrics() const {
   text.Gauge("disk_full", "1 if this disk has too little space for writes")
       .Add(disk_full_ ? 1 : 0);
   text.Gauge("disk_jobs", "Pending disk operations")
-      .Add(world_->disk_pool().waiting());
-  text.Counter("disk_syncs_total", "File syncs").Add(disk.syncs.total());
-  text.Durations("disk_sync_duration_seconds", "Duration of file syncs")
-      .Add("", disk.syncs);
+      .Add(world_->disk_pool().waiting_fibers());
+  text.Counter("disk_syncs_total", "File syncs")
+      .Add(disk.sync_durations.total_count());
+  text.Histogram("disk_sync_duration_seconds", "Duration of file syncs")
+      .Add("", disk.sync_durations);
   text.Counter("disk_written_bytes_total", "Bytes written to files")
       .Add(disk.bytes_written);
-  const posix::LoopStats& loop = world_->loop().stats();
-  text.Counter("loop_turns_total", "Event loop iterations").Add(loop.turns);
-  text.Counter("loop_slow_turns_total",
-               "Event loop iterations that took more than 10 ms")
-      .Add(loop.slow_turns);
-  text.Gauge("loop_longest_turn_microseconds",
-             "Longest event loop iteration so far")
-      .Add(std::uint64_t(loop.longest_turn / kMicrosecond));
+  AddLoopMetrics(world_->loop().stats(), text);
   return text.text();
 }
 

@@ -18,7 +18,7 @@
 namespace wringer::daemon {
 namespace {
 
-absl::Status Invalid(Slice option, Slice text, Slice remedy) {
+absl::Status InvalidOptionError(Slice option, Slice text, Slice remedy) {
   return absl::InvalidArgumentError(
       absl::StrCat(option, " = \"", text, "\": ", remedy));
 }
@@ -26,7 +26,7 @@ absl::Status Invalid(Slice option, Slice text, Slice remedy) {
 // One replication model cannot read the data of another.
 absl::Status CheckModel(const NodeFile& file, const Identity& identity) {
   if (file.model() == identity.model) return absl::OkStatus();
-  return Invalid(
+  return InvalidOptionError(
       "replication.model", file.model(),
       absl::StrCat("this directory was created for the model \"",
                    identity.model, "\": use that model, or create a new node"));
@@ -35,24 +35,25 @@ absl::Status CheckModel(const NodeFile& file, const Identity& identity) {
 absl::Status SetQuorum(const NodeFile& file, replica::ReplicaOptions* options) {
   const std::vector<NodeId>& members = options->replication.members;
   if (file.replication.quorum.n > members.size()) {
-    return Invalid("replication.quorum.n",
-                   absl::StrCat(file.replication.quorum.n),
-                   absl::StrCat("the cluster has only ",
-                                Pluralize(members.size(), "node")));
+    return InvalidOptionError("replication.quorum.n",
+                              absl::StrCat(file.replication.quorum.n),
+                              absl::StrCat("the cluster has only ",
+                                           Pluralize(members.size(), "node")));
   }
   options->detector = file.replication.detector;
   options->detector.self = options->replication.self;
   options->detector.members = members;
-  options->detector.random_key = RandomKey(
-      options->cluster, Purpose("detector"), options->replication.self.value());
+  options->detector.random_key =
+      RandomKey(options->cluster, PurposeId("detector"),
+                options->replication.self.value());
   options->engine.journal = true;  // there is no replicated log
   return absl::OkStatus();
 }
 
 // The tables of all groups may use a quarter of the limit of open files. Half
-// of it is for clients (MostConnections), and the rest for logs and peers.
+// of it is for clients (MaxConnections), and the rest for logs and peers.
 absl::Status LimitOpenTables(const NodeFile& file, std::uint32_t* open_tables) {
-  WR_ASSIGN_OR_RETURN(const shard::Table table, TableOf(file.split_at));
+  WR_ASSIGN_OR_RETURN(const shard::Table table, ParseShardTable(file.split_at));
   rlimit limit{};
   if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return absl::OkStatus();
   *open_tables = std::uint32_t(std::clamp<rlim_t>(
@@ -72,9 +73,10 @@ absl::StatusOr<Members> ReadMembers(Slice option, const std::string& text) {
                        absl::SimpleAtoi(parts.first.substr(1), &number) &&
                        IsReplica(NodeId(number)) && !parts.second.empty();
     if (!valid) {
-      return Invalid(option, text,
-                     "list nodes and addresses, such as n1=127.0.0.1:7379 "
-                     "n2=127.0.0.1:7380");
+      return InvalidOptionError(
+          option, text,
+          "list nodes and addresses, such as n1=127.0.0.1:7379 "
+          "n2=127.0.0.1:7380");
     }
     const absl::Status address = posix::CheckAddress(parts.second);
     if (!address.ok()) {
@@ -90,9 +92,10 @@ absl::StatusOr<Members> MembersOf(const NodeFile& file, NodeId self) {
   if (file.members.empty()) return Members{{self, ""}};
   WR_ASSIGN_OR_RETURN(Members members, ReadMembers("members", file.members));
   if (!members.contains(self)) {
-    return Invalid("members", file.members,
-                   absl::StrCat("add ", NodeName(self),
-                                ", to which this directory belongs"));
+    return InvalidOptionError(
+        "members", file.members,
+        absl::StrCat("add ", NodeName(self),
+                     ", to which this directory belongs"));
   }
   return members;
 }
@@ -138,7 +141,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   }
   options.replication.members_are_current = true;
   options.replication.random_key = RandomKey(
-      identity.cluster, Purpose("replication"), identity.node.value());
+      identity.cluster, PurposeId("replication"), identity.node.value());
   options.replication.bootstrap = !identity.has_served;
   options.replication.durable_level = wal::SyncsBeforeAck(file.wal)
                                           ? wire::WriteLevelKind::kLocal
@@ -151,7 +154,7 @@ absl::StatusOr<replica::ReplicaOptions> ReplicaOptionsOf(
   options.engine.journal = false;  // the replicated log replaces it
   options.checkpoint_bytes = file.storage.memory.checkpoint_every;
   options.checkpoint_entries = file.replication.raft.snapshot_every;
-  options.scrub = file.storage.scrub;
+  options.scrub_bytes_per_second = file.storage.scrub;
   options.keep_log = file.replication.keep_log;
   options.overload_protection = file.overload.protection;
   options.keep_tombstones = replica::kServerTombstoneRetention;

@@ -10,10 +10,10 @@
 namespace wringer::daemon {
 namespace {
 
-constexpr std::size_t kRequestBytes = 8 << 10;
+constexpr std::size_t kMaxRequestBytes = 8 << 10;
 constexpr std::size_t kMaxHttpConnections = 64;
 
-Slice Reason(int status) {
+Slice ReasonPhrase(int status) {
   switch (status) {
     case 200:
       return "OK";
@@ -38,16 +38,16 @@ class StatusServer::HttpConnection final : private posix::SocketHandler {
     if (responded_) return;
     request_.append(bytes.data(), bytes.size());
     const bool whole = absl::StrContains(request_, "\r\n\r\n");
-    if (!whole && request_.size() <= kRequestBytes) return;
+    if (!whole && request_.size() <= kMaxRequestBytes) return;
     responded_ = true;
     Page page{.status = 400, .text = "only GET and HEAD are supported\n"};
     Slice rest = request_;
     const bool head = absl::ConsumePrefix(&rest, "HEAD ");
     if (whole && (head || absl::ConsumePrefix(&rest, "GET "))) {
-      page = server_->page_(rest.substr(0, rest.find_first_of(" ?\r")));
+      page = server_->page_handler_(rest.substr(0, rest.find_first_of(" ?\r")));
     }
     absl::StrAppend(socket_.output(), "HTTP/1.0 ", page.status, " ",
-                    Reason(page.status),
+                    ReasonPhrase(page.status),
                     "\r\nContent-Type: text/plain; version=0.0.4\r\n"
                     "Content-Length: ",
                     page.text.size(), "\r\nConnection: close\r\n\r\n",
@@ -77,7 +77,7 @@ absl::StatusOr<std::unique_ptr<StatusServer>> StatusServer::Create(
     if (raw->connections_.size() >= kMaxHttpConnections) {
       raw->connections_.erase(raw->connections_.begin());
     }
-    const std::uint64_t id = ++raw->last_;
+    const std::uint64_t id = ++raw->last_connection_id_;
     raw->connections_.emplace(id,
                               std::make_unique<HttpConnection>(raw, id, fd));
   };
@@ -88,7 +88,7 @@ absl::StatusOr<std::unique_ptr<StatusServer>> StatusServer::Create(
 
 StatusServer::StatusServer(posix::Loop* loop,
                            std::function<Page(Slice path)> page)
-    : loop_(loop), page_(std::move(page)) {}
+    : loop_(loop), page_handler_(std::move(page)) {}
 
 StatusServer::~StatusServer() = default;
 

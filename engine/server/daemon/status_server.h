@@ -36,8 +36,8 @@ class StatusServer {
   StatusServer(posix::Loop* loop, std::function<Page(Slice path)> page);
 
   posix::Loop* const loop_;
-  const std::function<Page(Slice path)> page_;
-  std::uint64_t last_ = 0;
+  const std::function<Page(Slice path)> page_handler_;
+  std::uint64_t last_connection_id_ = 0;
   std::map<std::uint64_t, std::unique_ptr<HttpConnection>> connections_;
   std::unique_ptr<posix::Listener> listener_;
 };

@@ -48,7 +48,7 @@ struct Manifest {
   daemon::IndexCommands indexes;
 };
 
-std::uint64_t* NumberOf(Slice name, Manifest* manifest) {
+std::uint64_t* ManifestField(Slice name, Manifest* manifest) {
   if (name == "format") return &manifest->format;
   if (name == "keys") return &manifest->keys;
   if (name == "bytes") return &manifest->bytes;
@@ -68,7 +68,7 @@ absl::StatusOr<Manifest> ReadManifest(const std::string& folder,
   manifest.indexes = daemon::ReadIndexLines(*text);
   for (const Slice line : absl::StrSplit(*text, '\n')) {
     const std::pair<Slice, Slice> parts = absl::StrSplit(line, " = ");
-    std::uint64_t* const number = NumberOf(parts.first, &manifest);
+    std::uint64_t* const number = ManifestField(parts.first, &manifest);
     if (number != nullptr && !absl::SimpleAtoi(parts.second, number)) {
       return absl::DataLossError(
           absl::StrCat(folder, "/backup.toml: no number in \"", line, "\""));
@@ -87,7 +87,7 @@ absl::StatusOr<Manifest> ReadManifest(const std::string& folder,
 }
 
 // Returns a manifest with only the size and the checksum of the file.
-Manifest MeasureFile(const std::string& file) {
+Manifest ChecksumFile(const std::string& file) {
   std::ifstream in(file, std::ios::binary);
   std::array<char, 64 << 10> buffer{};
   Manifest found;
@@ -101,7 +101,7 @@ Manifest MeasureFile(const std::string& file) {
 
 absl::Status CheckFile(const std::string& file, std::uint64_t bytes,
                        std::uint64_t crc32c) {
-  const Manifest found = MeasureFile(file);
+  const Manifest found = ChecksumFile(file);
   if (found.bytes != bytes) {
     return absl::DataLossError(absl::StrCat(
         file, " is corrupt: it has ", found.bytes, " bytes, expected ", bytes));
@@ -251,8 +251,8 @@ bool MayBeRolledBack(const std::vector<NodeState>& states, Slice place) {
 }  // namespace
 
 absl::Status WriteManifest(const std::string& folder,
-                           const Commands& commands) {
-  const Manifest found = MeasureFile(commands.file);
+                           const CommandFile& commands) {
+  const Manifest found = ChecksumFile(commands.file);
   WR_RETURN_IF_ERROR(posix::ReplaceFile(
       folder + "/backup.toml",
       absl::StrCat("format = 1\nkeys = ", commands.keys,
@@ -284,7 +284,7 @@ Outcome BackUp(const Request& request) {
   const auto has_leader = [&] {
     states = request.deployment.InspectAll();
     for (leader = 0; leader < states.size(); ++leader) {
-      if (states[leader].leads()) return true;
+      if (states[leader].leads_first_group()) return true;
     }
     return false;
   };
@@ -326,7 +326,7 @@ Outcome BackUp(const Request& request) {
     fs::remove_all(folder, error);  // this command has created it
     return request.Fail(manifest.status());
   }
-  request.say(absl::StrCat(
+  request.print_progress(absl::StrCat(
       "  ", Pluralize(manifest->keys, after.empty() ? "key" : "change"), ", ",
       manifest->bytes >> 10, " KiB, in ", folder, "\n"));
   return Outcome::kDone;
@@ -336,8 +336,8 @@ namespace {
 
 // Returns the data files of the backups. Reports an error and returns nullopt
 // if a backup is corrupt or does not continue the previous one.
-std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
-  std::vector<Commands> files;
+std::optional<std::vector<CommandFile>> ReadBackups(const Request& request) {
+  std::vector<CommandFile> files;
   std::string place;
   for (const std::string& folder : request.backups) {
     const absl::StatusOr<Manifest> manifest = ReadManifest(folder);
@@ -372,14 +372,14 @@ std::optional<std::vector<Commands>> ReadBackups(const Request& request) {
 
 Outcome Restore(const Request& request) {
   if (RejectPathInside(request)) return Outcome::kRefused;
-  const std::optional<std::vector<Commands>> files = ReadBackups(request);
+  const std::optional<std::vector<CommandFile>> files = ReadBackups(request);
   if (!files) return Outcome::kRefused;
   const Deployment deployment = OldAndNewNodes(request);
   for (std::size_t i = 0; i < deployment.nodes.size(); ++i) {
     const NodeState state = deployment.Inspect(i);
     const std::string& name = deployment.nodes[i].name;
-    if (!state.unreachable.empty()) {
-      return request.Refuse(absl::StrCat(name, ": ", state.unreachable),
+    if (!state.unreachable_reason.empty()) {
+      return request.Refuse(absl::StrCat(name, ": ", state.unreachable_reason),
                             "all machines must be reachable");
     }
     if (state.pid == 0) continue;

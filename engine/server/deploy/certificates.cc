@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr Slice kNewKey =
+constexpr Slice kNewKeyFlags =
     "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
 
 // Strict clients, such as Python 3.13, demand these extensions (RFC 5280,
@@ -33,9 +33,9 @@ constexpr Slice kNodeExtensions =
 // `words` is passed to a shell unquoted, so it must have no special characters.
 absl::Status OpenSsl(const std::string& folder, Slice words) {
   const posix::ProcessResult ended = posix::RunProgram(
-      {.words = {"sh", "-c",
-                 absl::StrCat("umask 077; openssl ", words, " 2>openssl.log")},
-       .folder = folder});
+      {.argv = {"sh", "-c",
+                absl::StrCat("umask 077; openssl ", words, " 2>openssl.log")},
+       .working_dir = folder});
   if (ended.ok()) return absl::OkStatus();
   const absl::StatusOr<std::string> why =
       posix::ReadFile(folder + "/openssl.log");
@@ -46,7 +46,7 @@ absl::Status OpenSsl(const std::string& folder, Slice words) {
 
 // Returns the subjectAltName of the node's certificate. Clients compare it with
 // the name of the server.
-std::string NameOf(const DeployedNode& node) {
+std::string SubjectAltName(const DeployedNode& node) {
   const std::string& address = node.options.listen.clients;
   const std::string host = address.substr(0, address.rfind(':'));
   const bool is_number =
@@ -63,7 +63,7 @@ absl::Status AddAuthority(const std::string& authority) {
   WR_ASSIGN_OR_RETURN(const std::string random,
                       posix::ReadFile("/dev/urandom", 4));
   WR_RETURN_IF_ERROR(OpenSsl(
-      authority, absl::StrCat("req -x509 ", kNewKey, kAuthorityExtensions,
+      authority, absl::StrCat("req -x509 ", kNewKeyFlags, kAuthorityExtensions,
                               " -days 3650 -subj /CN=wringer-",
                               absl::BytesToHexString(random),
                               " -keyout next.key -out next.pem")));
@@ -96,9 +96,10 @@ absl::StatusOr<std::string> NewCertificate(const std::string& authority,
     WR_RETURN_IF_ERROR(AddAuthority(authority));
   const std::string& name = node.name;
   WR_RETURN_IF_ERROR(OpenSsl(
-      authority, absl::StrCat("req ", kNewKey, kNodeExtensions, " -subj /CN=",
-                              name, " -addext subjectAltName=", NameOf(node),
-                              " -keyout ", name, ".key -out ", name, ".csr")));
+      authority,
+      absl::StrCat("req ", kNewKeyFlags, kNodeExtensions, " -subj /CN=", name,
+                   " -addext subjectAltName=", SubjectAltName(node),
+                   " -keyout ", name, ".key -out ", name, ".csr")));
   WR_RETURN_IF_ERROR(OpenSsl(
       authority,
       absl::StrCat("x509 -req -in ", name,
@@ -111,7 +112,7 @@ absl::StatusOr<std::string> NewCertificate(const std::string& authority,
                                  std::pair(std::string("ca.pem"), "ca.pem")}) {
     WR_ASSIGN_OR_RETURN(const std::string text,
                         posix::ReadFile(absl::StrCat(authority, "/", made)));
-    files += FileLine(as, text);
+    files += EncodeFileLine(as, text);
   }
   fs::remove(authority + "/" + name + ".key", error);  // only the node needs it
   return files;

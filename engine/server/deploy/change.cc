@@ -83,7 +83,7 @@ class MembershipChanger {
     const std::size_t place = std::size_t(joining_ - deployment_.nodes.data());
     const NodeState state = deployment_.Inspect(place);
     if (!state.formatted ||
-        (state.lacks_certificate && !deployment_.authority.empty())) {
+        (state.lacks_certificate && !deployment_.authority_dir.empty())) {
       states_ = deployment_.InspectAll();
       const auto like =
           std::find_if(states_.begin(), states_.end(),
@@ -97,8 +97,9 @@ class MembershipChanger {
           /*lost=*/true));
     }
     if (state.pid != 0) return absl::OkStatus();
-    request_.say(absl::StrCat("  ", joining_->name, " started   ",
-                              joining_->options.listen.clients, "\n"));
+    request_.print_progress(absl::StrCat("  ", joining_->name, " started   ",
+                                         joining_->options.listen.clients,
+                                         "\n"));
     return Start(deployment_, *joining_);
   }
 
@@ -110,7 +111,7 @@ class MembershipChanger {
     // systemd may start the node again, so wait a little for it.
     const auto runs = [&] {
       const NodeState state = deployment_.Inspect(place);
-      return state.pid != 0 || !state.unreachable.empty();
+      return state.pid != 0 || !state.unreachable_reason.empty();
     };
     bool ended = false;
     const bool copied = AwaitLeaders(
@@ -122,9 +123,9 @@ class MembershipChanger {
             reply_ = SendCommand(node, request);
             return false;
           }
-          return states_[place].serves() &&
-                 states_[place].AppliedIn(group) + kMaxLagEntries >=
-                     leader.AppliedIn(group);
+          return states_[place].is_serving() &&
+                 states_[place].AppliedIndexIn(group) + kMaxLagEntries >=
+                     leader.AppliedIndexIn(group);
         });
     if (ended) {
       return absl::UnavailableError(absl::StrCat(
@@ -132,7 +133,8 @@ class MembershipChanger {
     }
     if (!copied)
       return ReportStuck("the data has not been copied yet", *joining_);
-    request_.say(absl::StrCat("  ", joining_->name, " has caught up\n"));
+    request_.print_progress(
+        absl::StrCat("  ", joining_->name, " has caught up\n"));
     return absl::OkStatus();
   }
 
@@ -169,17 +171,19 @@ class MembershipChanger {
           }
           // Wait until the change is committed. Before that, it may be undone
           // if the leader dies.
-          const std::uint64_t now = leader.In(group, "term");
+          const std::uint64_t now = leader.GroupMetric(group, "term");
           if (place.index == 0 || now != place.term) {
-            place = {.term = now, .index = leader.In(group, "log_index")};
+            place = {.term = now,
+                     .index = leader.GroupMetric(group, "log_index")};
           }
-          return leader.AppliedIn(group) >= place.index;
+          return leader.AppliedIndexIn(group) >= place.index;
         });
     if (!changed) {
       return ReportStuck("it has not been committed yet",
                          joining_ != nullptr ? *joining_ : *leaving_);
     }
-    if (!repeated) request_.say(absl::StrCat("  voters: ", voters, "\n"));
+    if (!repeated)
+      request_.print_progress(absl::StrCat("  voters: ", voters, "\n"));
     return absl::OkStatus();
   }
 
@@ -190,10 +194,10 @@ class MembershipChanger {
     for (std::size_t i = 0; i < states_.size(); ++i) {
       const DeployedNode& node = deployment_.nodes[i];
       const bool may_lead = node.membership != Membership::kLeaving &&
-                            states_[i].serves() &&
+                            states_[i].is_serving() &&
                             leader.RoleOf(node.name, group) == "voter";
-      if (!may_lead || states_[i].AppliedIn(group) < most) continue;
-      most = states_[i].AppliedIn(group);
+      if (!may_lead || states_[i].AppliedIndexIn(group) < most) continue;
+      most = states_[i].AppliedIndexIn(group);
       best = &node;
     }
     return best == nullptr ? "" : best->name;
@@ -211,15 +215,16 @@ class MembershipChanger {
 
   absl::Status StopLeaving() {
     const std::size_t place = std::size_t(leaving_ - deployment_.nodes.data());
-    const std::string away = deployment_.Inspect(place).unreachable;
+    const std::string away = deployment_.Inspect(place).unreachable_reason;
     if (!away.empty()) {
-      request_.say(absl::StrCat("  ", leaving_->name,
-                                " removed, but not stopped: ", away, "\n"));
+      request_.print_progress(absl::StrCat(
+          "  ", leaving_->name, " removed, but not stopped: ", away, "\n"));
       return absl::OkStatus();
     }
     WR_RETURN_IF_ERROR(Stop(deployment_, *leaving_));
-    request_.say(absl::StrCat("  ", leaving_->name, " removed; its directory ",
-                              leaving_->folder, " is no longer used\n"));
+    request_.print_progress(
+        absl::StrCat("  ", leaving_->name, " removed; its directory ",
+                     leaving_->folder, " is no longer used\n"));
     return absl::OkStatus();
   }
 
@@ -257,7 +262,7 @@ std::optional<Refusal> CheckLeader(const Request& request) {
     down.clear();
     serves = false;
     for (std::size_t i = 0; i < states.size(); ++i) {
-      serves |= states[i].serves();
+      serves |= states[i].is_serving();
       const bool runs = states[i].pid != 0 && !states[i].hangs;
       if (!runs) down.push_back(request.deployment.nodes[i].name);
     }
@@ -291,10 +296,10 @@ std::optional<Refusal> CheckMajority(const Request& request,
     // A node that runs may be cut off, or may have lost its data.
     const auto votes = [&] {
       const NodeState now = after.Inspect(i);
-      return now.serves() && !now.recovers();
+      return now.is_serving() && !now.is_recovering();
     };
     if (state.pid == 0 || state.hangs ||
-        (!request.change->adds &&
+        (!request.change->adds_node &&
          !WaitUntil(TimeoutWithElections(request, kElectionSeconds), votes))) {
       down.push_back(after.nodes[i].name);
     }
@@ -325,9 +330,9 @@ void ShowChange(const Request& request, const Deployment& after) {
     }
   }
   const std::size_t spare = ToleratedFailures(request, voters);
-  request.say(absl::StrCat(request.name, "   then ", Pluralize(voters, "node"),
-                           "   tolerates ", Pluralize(spare, "node failure"),
-                           "\n", text));
+  request.print_progress(absl::StrCat(
+      request.name, "   then ", Pluralize(voters, "node"), "   tolerates ",
+      Pluralize(spare, "node failure"), "\n", text));
 }
 
 // A new node gets the settings of the deployment file, so check that they match
@@ -338,7 +343,7 @@ std::optional<Refusal> CheckDataDirs(const Request& request) {
   for (std::size_t i = 0; i < states.size(); ++i) {
     const std::optional<Refusal> refusal = CheckSplit(nodes[i], states[i]);
     if (refusal) return refusal;
-    if (nodes[i].number == request.change->removes) {
+    if (nodes[i].number == request.change->node_to_remove) {
       nodes[i].membership = DeployedNode::Membership::kLeaving;
     }
   }
@@ -369,16 +374,16 @@ Outcome ChangeNodes(const Request& request) {
   }
   const std::string& folder = request.spec.folder;
   Roster roster = request.roster;
-  std::optional<Refusal> refusal = Begin(*request.change, &roster);
+  std::optional<Refusal> refusal = BeginRosterChange(*request.change, &roster);
   Deployment after{.binary = request.deployment.binary,
-                   .authority = request.deployment.authority,
+                   .authority_dir = request.deployment.authority_dir,
                    .nodes = NodesOf(request.spec, request.settings, roster)};
   if (!refusal) refusal = CheckAddresses(after.nodes);
   if (!refusal && request.roster != roster) {
     refusal = CheckDataDirs(request);
     if (!refusal) refusal = CheckLeader(request);
     if (!refusal) refusal = CheckMajority(request, after);
-  } else if (!refusal && !request.change->adds) {
+  } else if (!refusal && !request.change->adds_node) {
     refusal = CheckMajority(request, after);  // a node may have failed since
   }
   if (refusal) return request.Refuse(refusal->what, refusal->remedy);

@@ -56,7 +56,7 @@ void CheckDataDir(const DeployedNode& node, const NodeState& state,
          absl::StrCat("set replication.model = \"", state.options.model(),
                       "\", or change deployment.folder")});
   }
-  if (!state.served) return;  // the checks below protect stored data
+  if (!state.has_served) return;  // the checks below protect stored data
   if (const std::optional<Refusal> split = CheckSplit(node, state)) {
     refusals->push_back(*split);
   }
@@ -75,8 +75,8 @@ void CheckDataDir(const DeployedNode& node, const NodeState& state,
 }
 
 // If more than `spare` nodes have lost their data, writes may be lost too.
-void CheckLost(const std::vector<const DeployedNode*>& lost, std::size_t spare,
-               std::vector<Refusal>* refusals) {
+void CheckNodesWithDataLoss(const std::vector<const DeployedNode*>& lost,
+                            std::size_t spare, std::vector<Refusal>* refusals) {
   if (lost.size() <= spare) return;
   const DeployedNode& first = *lost.front();
   std::string remedy =
@@ -221,7 +221,7 @@ std::optional<Refusal> CheckIdentities(const std::vector<DeployedNode>& nodes,
 
 std::optional<Refusal> CheckSplit(const DeployedNode& node,
                                   const NodeState& state) {
-  if (!state.served || state.options.split_at == node.options.split_at) {
+  if (!state.has_served || state.options.split_at == node.options.split_at) {
     return std::nullopt;
   }
   return Refusal{
@@ -259,7 +259,8 @@ std::optional<Refusal> CheckRunning(const std::vector<DeployedNode>& nodes,
 
 std::string ChangedOptions(const DeployedNode& node, const NodeState& state) {
   if (!state.formatted) return "";
-  return absl::StrJoin(daemon::Differences(state.options, node.options), ", ");
+  return absl::StrJoin(daemon::DifferingSettings(state.options, node.options),
+                       ", ");
 }
 
 Plan MakePlan(const std::vector<DeployedNode>& nodes,
@@ -272,15 +273,15 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
   if (mixed && nodes.size() > 1) plan.refusals.push_back(*mixed);
   const bool served =
       std::any_of(states.begin(), states.end(),
-                  [](const NodeState& state) { return state.served; });
+                  [](const NodeState& state) { return state.has_served; });
   std::vector<const DeployedNode*> lost;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     const NodeState& state = states[i];
     if (nodes[i].membership != DeployedNode::Membership::kStable) {
-      plan.steps.push_back(Step::kChange);
+      plan.steps.push_back(Step::kJoinOrLeave);
       continue;
     }
-    if (!state.unreachable.empty()) {
+    if (!state.unreachable_reason.empty()) {
       plan.steps.push_back(Step::kUnreachable);
       continue;
     }
@@ -296,7 +297,7 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
                              ? Step::kNothing
                              : Step::kRestart);
   }
-  CheckLost(lost, spare, &plan.refusals);
+  CheckNodesWithDataLoss(lost, spare, &plan.refusals);
   if (plan.Has(Step::kCreate) && plan.Has(Step::kUnreachable)) {
     plan.refusals.push_back(
         {"cannot create a new cluster while a machine is unreachable, "
@@ -306,12 +307,13 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
   return plan;
 }
 
-ServiceStatus ServiceOf(const std::vector<DeployedNode>& nodes,
-                        const std::vector<NodeState>& states,
-                        const std::function<std::size_t(std::size_t)>& spare) {
-  const auto leader =
-      std::find_if(states.begin(), states.end(),
-                   [](const NodeState& state) { return state.leads(); });
+ServiceStatus ComputeServiceStatus(
+    const std::vector<DeployedNode>& nodes,
+    const std::vector<NodeState>& states,
+    const std::function<std::size_t(std::size_t)>& spare) {
+  const auto leader = std::find_if(
+      states.begin(), states.end(),
+      [](const NodeState& state) { return state.leads_first_group(); });
   ServiceStatus service;
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     // If no node leads, the roles are unknown. Then assume that all nodes vote,
@@ -324,10 +326,11 @@ ServiceStatus ServiceOf(const std::vector<DeployedNode>& nodes,
                                     : role == "voter" || role == "next_voter";
     if (!votes) continue;
     ++service.voters;
-    if (states[i].serves() && !states[i].recovers()) ++service.serving;
+    if (states[i].is_serving() && !states[i].is_recovering())
+      ++service.serving_voters;
   }
-  service.needed = service.voters - spare(service.voters);
-  service.works = service.serving >= service.needed;
+  service.required_voters = service.voters - spare(service.voters);
+  service.available = service.serving_voters >= service.required_voters;
   return service;
 }
 

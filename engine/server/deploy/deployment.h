@@ -55,7 +55,7 @@ enum class Step : std::uint8_t {
   kRestart,       // the node runs with outdated options
   kUnresponsive,  // the node runs but does not respond: the user must kill it
   kUnreachable,   // the node's machine cannot be reached
-  kChange,        // the node joins or leaves: add, replace or remove handles it
+  kJoinOrLeave,   // the node joins or leaves: add, replace or remove handles it
 };
 
 struct Plan {
@@ -74,15 +74,16 @@ Plan MakePlan(const std::vector<DeployedNode>& nodes,
 
 // Whether clients can use the cluster.
 struct ServiceStatus {
-  std::size_t voters = 0;   // leaderless: all nodes that are not joining
-  std::size_t serving = 0;  // voters that serve and do not recover data
-  std::size_t needed = 0;   // voters that must serve
-  bool works = false;
+  std::size_t voters = 0;          // leaderless: all nodes that are not joining
+  std::size_t serving_voters = 0;  // voters that serve and do not recover data
+  std::size_t required_voters = 0;  // voters that must serve
+  bool available = false;
 };
 // `spare(n)` returns how many of n nodes may fail.
-ServiceStatus ServiceOf(const std::vector<DeployedNode>& nodes,
-                        const std::vector<NodeState>& states,
-                        const std::function<std::size_t(std::size_t)>& spare);
+ServiceStatus ComputeServiceStatus(
+    const std::vector<DeployedNode>& nodes,
+    const std::vector<NodeState>& states,
+    const std::function<std::size_t(std::size_t)>& spare);
 
 // Returns a refusal if a node that stays has no readable node.id, or if the
 // directories belong to different clusters.

@@ -7,12 +7,13 @@ namespace wringer::deploy {
 
 Outcome Down(const Request& request) {
   Outcome code = Outcome::kDone;
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     const DeployedNode& node = request.deployment.nodes[i];
     const NodeState state = request.deployment.Inspect(i);
     RecordServed(request, state);
-    if (!state.unreachable.empty()) {
-      request.PrintError(absl::StrCat(node.name, ": ", state.unreachable));
+    if (!state.unreachable_reason.empty()) {
+      request.PrintError(
+          absl::StrCat(node.name, ": ", state.unreachable_reason));
       code = Outcome::kUnhealthy;
     }
     // systemd restarts a crashed node. So disable it even if it does not run.
@@ -22,7 +23,7 @@ Outcome Down(const Request& request) {
       request.PrintError(stopped.message());
       code = Outcome::kUnhealthy;
     } else if (state.pid != 0) {
-      request.say(absl::StrCat("  ", node.name, " stopped\n"));
+      request.print_progress(absl::StrCat("  ", node.name, " stopped\n"));
     }
   }
   return code;

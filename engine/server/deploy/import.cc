@@ -39,7 +39,7 @@ absl::Status ReadCommands(const std::string& file,
   resp::Parser parser;
   std::string bytes(kPieceBytes, '\0');
   Words words;
-  for (Result next = Result::kMore; next == Result::kMore && in;) {
+  for (Result next = Result::kIncomplete; next == Result::kIncomplete && in;) {
     in.read(bytes.data(), std::streamsize(bytes.size()));
     parser.Feed(Slice(bytes.data(), std::size_t(in.gcount())));
     while ((next = parser.Next()) == Result::kCommand && parser.size() > 1) {
@@ -49,7 +49,7 @@ absl::Status ReadCommands(const std::string& file,
       WR_RETURN_IF_ERROR(take(words));
     }
   }
-  if (in.eof() && parser.buffered() == 0 && parser.error().empty())
+  if (in.eof() && parser.buffered_bytes() == 0 && parser.error().empty())
     return absl::OkStatus();
   return absl::DataLossError("cannot read all of " + file);
 }
@@ -58,8 +58,9 @@ absl::Status ReadCommands(const std::string& file,
 // (gateway/leaderless_run.h).
 absl::Status CheckForQuorum(const replication::QuorumOptions& quorum,
                             const std::string& file) {
-  const bool has_times = quorum.versions == replication::VersionScheme::kLww ||
-                         quorum.versions == replication::VersionScheme::kAbd;
+  const bool has_times =
+      quorum.versions == replication::VersionScheme::kLastWriterWins ||
+      quorum.versions == replication::VersionScheme::kAbd;
   return ReadCommands(file, [&](const Words& words) {
     const bool hash = words[0] == "HSET";
     const bool expires = words[0] == "SET" && words.size() > 3;
@@ -90,7 +91,7 @@ absl::StatusOr<std::string> ImportPiece(const Request& request,
   // a leaderless cluster have no such order.
   const bool ordered = request.settings.model() == "raft" ||
                        request.settings.replication.quorum.versions ==
-                           replication::VersionScheme::kLww;
+                           replication::VersionScheme::kLastWriterWins;
   // Without syncs, a crash may also have lost earlier pieces.
   const bool resumes = ordered && wal::SyncsBeforeAck(request.settings.wal);
   for (int restarts = 0;; ++restarts) {
@@ -98,15 +99,16 @@ absl::StatusOr<std::string> ImportPiece(const Request& request,
     const bool refused = says("-ERR") || says("-MISCONF") || says("-WRONGTYPE");
     if (done.ok() || refused || !resumes || restarts == kMaxRestarts)
       return done;
-    request.warn(absl::StrCat("  retrying the import after a restart: ",
-                              done.status().message(), "\n"));
+    request.print_warning(absl::StrCat(
+        "  retrying the import after a restart: ", done.status().message(),
+        "\n"));
     if (Down(request) != Outcome::kDone || Up(request) != Outcome::kDone)
       return done;
   }
 }
 
 // Executes the Redis commands of the file, one piece after the other.
-absl::Status Import(const Request& request, const Commands& commands) {
+absl::Status Import(const Request& request, const CommandFile& commands) {
   std::string piece;
   StringSet hashes;  // the keys that the piece writes with HSET
   std::uint64_t executed = 0;
@@ -154,27 +156,29 @@ void CreateIndexes(const Request& request,
              !reply.starts_with("-UNKNOWN");
     });
     const bool done = reply.starts_with("*");
-    request.say(absl::StrCat(done ? "  " : "  warning: failed: ", index, "\n"));
+    request.print_progress(
+        absl::StrCat(done ? "  " : "  warning: failed: ", index, "\n"));
   }
 }
 
 // The new cluster uses the current voters, because the machines of replaced
 // nodes may no longer exist. With too few voters, it uses the initial nodes.
 Roster NewRoster(const Request& request) {
-  Roster roster{.nodes = request.roster.Voters(), .next = request.roster.next};
-  if (roster.nodes.size() < request.first_nodes) {
-    return FirstRoster(request.first_nodes);
+  Roster roster{.nodes = request.roster.Voters(),
+                .next_node_number = request.roster.next_node_number};
+  if (roster.nodes.size() < request.initial_node_count) {
+    return FirstRoster(request.initial_node_count);
   }
-  roster.nodes.resize(request.first_nodes);
+  roster.nodes.resize(request.initial_node_count);
   return roster;
 }
 
 // Renames the directory of the deployment, and begins a new one with `roster`.
 absl::Status ReplaceDeploymentDir(const Request& request, const Roster& roster,
-                                  const std::vector<Commands>& files,
+                                  const std::vector<CommandFile>& files,
                                   Slice why) {
   std::vector<std::string> backups;
-  for (const Commands& commands : files) {
+  for (const CommandFile& commands : files) {
     backups.push_back(std::filesystem::absolute(commands.file).parent_path());
   }
   // An interrupted command may have renamed the original directory already. In
@@ -188,12 +192,12 @@ absl::Status ReplaceDeploymentDir(const Request& request, const Roster& roster,
   WR_RETURN_IF_ERROR(SaveRoster(request.spec.folder, roster));
   const std::string former = earlier.value_or(moved);
   if (!former.empty()) {
-    request.say(
+    request.print_progress(
         absl::StrCat("  the previous data was moved to ", former, "\n"));
   }
   if (earlier && !moved.empty()) {
-    request.say(absl::StrCat("  the files of the interrupted command are in ",
-                             moved, "\n"));
+    request.print_progress(absl::StrCat(
+        "  the files of the interrupted command are in ", moved, "\n"));
   }
   return RecordUnfinished(request, backups, former);
 }
@@ -236,8 +240,8 @@ Deployment OldAndNewNodes(const Request& request) {
 }
 
 Outcome CreateClusterFrom(const Request& request,
-                          const std::vector<Commands>& files, Slice why) {
-  for (const Commands& commands : files) {
+                          const std::vector<CommandFile>& files, Slice why) {
+  for (const CommandFile& commands : files) {
     if (request.settings.model() == "raft") break;
     const absl::Status fits =
         CheckForQuorum(request.settings.replication.quorum, commands.file);
@@ -247,7 +251,7 @@ Outcome CreateClusterFrom(const Request& request,
         "restore it into a cluster with replication.model = \"raft\"");
   }
   Request fresh = request;
-  fresh.imports = true;
+  fresh.is_importing = true;
   const absl::StatusOr<std::string> users = posix::ReadFile(
       std::filesystem::path(files.back().file).replace_filename("users"));
   if (!users.ok() && !absl::IsNotFound(users.status()))
@@ -257,20 +261,21 @@ Outcome CreateClusterFrom(const Request& request,
   const absl::Status replaced =
       ReplaceDeploymentDir(request, fresh.roster, files, why);
   if (!replaced.ok()) return request.Fail(replaced);
-  if (request.roster.Voters().size() > request.first_nodes) {
-    request.say(absl::StrCat(
+  if (request.roster.Voters().size() > request.initial_node_count) {
+    request.print_progress(absl::StrCat(
         "  ! the cluster had ",
         Pluralize(request.roster.Voters().size(), "node"), "; the new one has ",
-        request.first_nodes,
+        request.initial_node_count,
         " (cluster.nodes). To add a node: ", request.CommandFor("add"), "\n"));
   }
   fresh.deployment.nodes =
       NodesOf(request.spec, request.settings, fresh.roster);
-  fresh.chosen.resize(fresh.deployment.nodes.size());
-  std::iota(fresh.chosen.begin(), fresh.chosen.end(), std::size_t{0});
+  fresh.selected_nodes.resize(fresh.deployment.nodes.size());
+  std::iota(fresh.selected_nodes.begin(), fresh.selected_nodes.end(),
+            std::size_t{0});
   const bool up = Up(fresh) == Outcome::kDone;
   if (up) CreateIndexes(fresh, files.back().indexes);
-  for (const Commands& commands : files) {
+  for (const CommandFile& commands : files) {
     const absl::Status done =
         up ? Import(fresh, commands)
            : absl::UnavailableError("the new cluster is not serving");
@@ -281,9 +286,9 @@ Outcome CreateClusterFrom(const Request& request,
       return Outcome::kUnhealthy;
     }
     const bool first = &commands == &files.front();
-    request.say(absl::StrCat("  ",
-                             Pluralize(commands.keys, first ? "key" : "change"),
-                             " imported\n"));
+    request.print_progress(
+        absl::StrCat("  ", Pluralize(commands.keys, first ? "key" : "change"),
+                     " imported\n"));
   }
   RecordFinished(request);
   for (const DeployedNode& node : fresh.deployment.nodes) {

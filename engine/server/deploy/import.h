@@ -12,7 +12,7 @@
 
 namespace wringer::deploy {
 
-struct Commands {
+struct CommandFile {
   std::string file;
   std::uint64_t keys = 0;           // keys that the commands create or change
   daemon::IndexCommands indexes{};  // all indexes that the cluster had
@@ -29,7 +29,8 @@ absl::Status SaveUsers(const Deployment& deployment,
                        const std::string& folder);
 
 // Makes `folder` a backup by writing the backup.toml for its data.resp.
-absl::Status WriteManifest(const std::string& folder, const Commands& commands);
+absl::Status WriteManifest(const std::string& folder,
+                           const CommandFile& commands);
 
 // Renames the directory of the deployment to FOLDER.`why`-N on all machines.
 // Creates a cluster with the initial number of nodes, and imports `files` in
@@ -37,7 +38,7 @@ absl::Status WriteManifest(const std::string& folder, const Commands& commands);
 // of the last file. Changes nothing if the replication model cannot store the
 // data. REQUIRES: no node runs.
 Outcome CreateClusterFrom(const Request& request,
-                          const std::vector<Commands>& files, Slice why);
+                          const std::vector<CommandFile>& files, Slice why);
 
 }  // namespace wringer::deploy
 

@@ -16,13 +16,13 @@
 namespace wringer::deploy {
 namespace {
 
-std::string ServedPath(const Request& request) {
+std::string ServedMarkerPath(const Request& request) {
   return request.spec.folder + "/served";
 }
 
 // This file is beside the directory, because `rescue` and `restore` rename the
 // directory.
-std::string UnfinishedPath(const Request& request) {
+std::string UnfinishedMarkerPath(const Request& request) {
   return request.spec.folder + ".unfinished";
 }
 
@@ -44,14 +44,14 @@ bool LockDeployment(const std::string& folder) {
 }
 
 void RecordServed(const Request& request, const NodeState& state) {
-  if (!state.served && !state.serves()) return;
-  if (posix::ReadFile(ServedPath(request)).ok()) return;
+  if (!state.has_served && !state.is_serving()) return;
+  if (posix::ReadFile(ServedMarkerPath(request)).ok()) return;
   // An error is ignored, because the next command tries again.
-  posix::ReplaceFile(ServedPath(request), "yes\n").IgnoreError();
+  posix::ReplaceFile(ServedMarkerPath(request), "yes\n").IgnoreError();
 }
 
 std::optional<Refusal> CheckNeverServed(const Request& request) {
-  if (!posix::ReadFile(ServedPath(request)).ok()) return {};
+  if (!posix::ReadFile(ServedMarkerPath(request)).ok()) return {};
   return Refusal{
       "this cluster has served before, but no node has data now",
       absl::StrCat(request.spec.hosts.empty()
@@ -60,7 +60,7 @@ std::optional<Refusal> CheckNeverServed(const Request& request) {
                    "recover the node directories, or restore a backup. To "
                    "create an empty "
                    "cluster, remove ",
-                   ServedPath(request))};
+                   ServedMarkerPath(request))};
 }
 
 absl::Status RecordUnfinished(const Request& request,
@@ -71,12 +71,12 @@ absl::Status RecordUnfinished(const Request& request,
   std::string words;
   for (const std::string& backup : backups) words += " " + ShellQuoted(backup);
   if (former) words += "\n" + *former;
-  return posix::ReplaceFile(UnfinishedPath(request), words);
+  return posix::ReplaceFile(UnfinishedMarkerPath(request), words);
 }
 
 std::optional<std::string> RecordedOldDir(const Request& request) {
   const std::string note =
-      posix::ReadFile(UnfinishedPath(request)).value_or("");
+      posix::ReadFile(UnfinishedMarkerPath(request)).value_or("");
   const std::size_t line = note.find('\n');
   if (line == std::string::npos) return {};
   return note.substr(line + 1);
@@ -84,7 +84,7 @@ std::optional<std::string> RecordedOldDir(const Request& request) {
 
 void RecordFinished(const Request& request) {
   const std::filesystem::path note =
-      std::filesystem::absolute(UnfinishedPath(request));
+      std::filesystem::absolute(UnfinishedMarkerPath(request));
   std::remove(note.c_str());
   // If a power loss brought the note back, it would advise to repeat the
   // command, which loses all later writes.
@@ -92,12 +92,14 @@ void RecordFinished(const Request& request) {
 }
 
 bool IsRescuing(const Request& request) {
-  return posix::ReadFile(UnfinishedPath(request)).value_or("none").empty();
+  return posix::ReadFile(UnfinishedMarkerPath(request))
+      .value_or("none")
+      .empty();
 }
 
 bool RejectWhileUnfinished(const Request& request) {
   const absl::StatusOr<std::string> backups =
-      posix::ReadFile(UnfinishedPath(request));
+      posix::ReadFile(UnfinishedMarkerPath(request));
   if (!backups.ok()) return false;
   const std::optional<std::string> former = RecordedOldDir(request);
   request.PrintError(
@@ -107,7 +109,7 @@ bool RejectWhileUnfinished(const Request& request) {
                    request.CommandFor(backups->empty() ? "rescue" : "restore"),
                    backups->substr(0, backups->find('\n')),
                    ". To keep the cluster as it is, remove ",
-                   UnfinishedPath(request),
+                   UnfinishedMarkerPath(request),
                    former ? "; but its data may be incomplete" : "",
                    former && !former->empty()
                        ? ", and the previous data is in " + *former

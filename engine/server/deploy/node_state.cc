@@ -59,7 +59,7 @@ Fd ConnectToSocketFile(const std::string& folder) {
 
 // Sends `request`. Returns what arrives until the connection ends, the time is
 // over, or, if `one_line`, a line is complete.
-std::string Exchange(const Fd& fd, Slice request, bool one_line) {
+std::string SendAndReceive(const Fd& fd, Slice request, bool one_line) {
   std::string answer;
   if (::send(fd.get(), request.data(), request.size(), MSG_NOSIGNAL) !=
       ssize_t(request.size())) {
@@ -82,7 +82,7 @@ std::optional<std::string> FetchMetrics(Slice host_and_port) {
   const Fd fd = Connect(posix::AsSockaddr(*address), address->size);
   if (!fd.ok()) return {};
   const std::string answer =
-      Exchange(fd, "GET /metrics HTTP/1.0\r\n\r\n", /*one_line=*/false);
+      SendAndReceive(fd, "GET /metrics HTTP/1.0\r\n\r\n", /*one_line=*/false);
   const std::size_t body = answer.find("\r\n\r\n");
   return body == std::string::npos ? "" : answer.substr(body + 4);
 }
@@ -142,7 +142,7 @@ bool IsExiting(int pid) {
 }
 
 // True if `pid` is a wringerd that runs in the directory.
-bool RunsIn(int pid, const std::string& folder) {
+bool IsDaemonInDir(int pid, const std::string& folder) {
   const absl::StatusOr<std::string> command =
       posix::ReadFile(absl::StrCat("/proc/", pid, "/cmdline"));
   if (!command.ok() || !absl::StrContains(*command, "wringerd")) return false;
@@ -161,9 +161,9 @@ bool RunsIn(int pid, const std::string& folder) {
 
 // True if the wringerd `pid` uses the directory. Waits for one that is exiting.
 bool UsesDataDir(int pid, const std::string& folder) {
-  // Call RunsIn before IsExiting. If the process begins to exit between the two
-  // calls, IsExiting still notices it.
-  const bool runs = RunsIn(pid, folder);
+  // Call IsDaemonInDir before IsExiting. If the process begins to exit between
+  // the two calls, IsExiting still notices it.
+  const bool runs = IsDaemonInDir(pid, folder);
   if (!IsExiting(pid)) return runs;
   return !WaitUntil(kResponseTimeoutSeconds, [pid] { return !IsExiting(pid); });
 }
@@ -186,7 +186,7 @@ std::int64_t CommitHintTime(const std::string& folder) {
 
 }  // namespace
 
-std::uint64_t NodeState::Sum(Slice begin) const {
+std::uint64_t NodeState::SumMetricsWithPrefix(Slice begin) const {
   std::uint64_t sum = 0;
   for (auto at = metrics.lower_bound(std::string(begin));
        at != metrics.end() && absl::StartsWith(at->first, begin); ++at) {
@@ -276,8 +276,8 @@ std::optional<daemon::NodeFile> ReadOptions(const std::string& folder) {
 
 std::string SendAdminCommand(const std::string& folder, Slice request) {
   const std::string reply =
-      Exchange(ConnectToSocketFile(folder), absl::StrCat(request, "\r\n"),
-               /*one_line=*/true);
+      SendAndReceive(ConnectToSocketFile(folder), absl::StrCat(request, "\r\n"),
+                     /*one_line=*/true);
   return std::string(absl::StripSuffix(reply, "\r\n"));
 }
 
@@ -352,10 +352,10 @@ NodeState InspectNode(const std::string& binary, const std::string& folder,
     return state;
   }
   const posix::ProcessResult shown =
-      posix::RunProgram({.words = {binary, "show", "--data", folder}});
+      posix::RunProgram({.argv = {binary, "show", "--data", folder}});
   state.formatted = true;
   state.lacks_certificate = ::access((folder + "/ca.pem").c_str(), F_OK) != 0;
-  for (const Slice line : absl::StrSplit(shown.out, '\n')) {
+  for (const Slice line : absl::StrSplit(shown.stdout_text, '\n')) {
     const std::pair<Slice, Slice> parts =
         absl::StrSplit(line, absl::MaxSplits('=', 1));
     const Slice key = absl::StripAsciiWhitespace(parts.first);
@@ -364,13 +364,13 @@ NodeState InspectNode(const std::string& binary, const std::string& folder,
         "\"");
     if (key == "node") state.name = std::string(value);
     if (key == "cluster") state.cluster = std::string(value);
-    if (key == "diverged") state.diverged = std::string(value);
-    if (key == "served") state.served = value == "true";
+    if (key == "diverged") state.diverged_groups = std::string(value);
+    if (key == "served") state.has_served = value == "true";
   }
   state.commit_hint_time = CommitHintTime(folder);
   state.importing = ::access((folder + "/importing").c_str(), F_OK) == 0;
-  state.empty = state.commit_hint_time == 0 &&
-                ::access((folder + "/lost").c_str(), F_OK) == 0;
+  state.is_empty_replacement = state.commit_hint_time == 0 &&
+                               ::access((folder + "/lost").c_str(), F_OK) == 0;
   const std::optional<daemon::NodeFile> options = ReadOptions(folder);
   // If node.toml is corrupt, use the defaults: `wringer deploy up` rewrites it.
   state.options = options.value_or(daemon::NodeFile());

@@ -21,19 +21,19 @@ namespace wringer::deploy {
 struct NodeState {
   // Why its machine is unreachable, or empty. If set, the other fields are
   // unknown.
-  std::string unreachable{};
-  bool formatted = false;  // true if the directory has a node.id or a log
-  std::string name;        // the node that the directory belongs to, if known
-  std::string cluster{};   // the id of its cluster, if known
-  bool served = false;     // true if the directory may hold data
+  std::string unreachable_reason{};
+  bool formatted = false;   // true if the directory has a node.id or a log
+  std::string name;         // the node that the directory belongs to, if known
+  std::string cluster{};    // the id of its cluster, if known
+  bool has_served = false;  // true if the directory may hold data
   bool lacks_certificate = false;  // true if ca.pem, written last, is missing
   bool importing = false;  // true if it refuses clients because of an import
   // True if it replaces a lost directory and has copied nothing.
-  bool empty = false;
+  bool is_empty_replacement = false;
   daemon::NodeFile options;  // node.toml
   // The groups, such as "g2 g3", in which the node had executed writes that the
   // cluster has lost. The node keeps these writes in log.damaged.
-  std::string diverged{};
+  std::string diverged_groups{};
   // When the node last recorded in its directory how far its log is committed,
   // in Unix seconds; 0 if unknown.
   std::int64_t commit_hint_time = 0;
@@ -52,15 +52,17 @@ struct NodeState {
   }
   std::uint64_t leader() const { return Metric("leader{group=\"2\"}"); }
   // Log entries that were executed, in all groups.
-  std::uint64_t applied() const { return Sum("applied_index{"); }
-  std::uint64_t In(Slice group, Slice metric) const {
+  std::uint64_t total_applied() const {
+    return SumMetricsWithPrefix("applied_index{");
+  }
+  std::uint64_t GroupMetric(Slice group, Slice metric) const {
     return Metric(absl::StrCat(metric, "{group=\"", group, "\"}"));
   }
-  std::uint64_t AppliedIn(Slice group) const {
-    return In(group, "applied_index");
+  std::uint64_t AppliedIndexIn(Slice group) const {
+    return GroupMetric(group, "applied_index");
   }
   // True if the node leads the first data group (leads) or `group` (Leads).
-  bool leads() const { return Leads("2"); }
+  bool leads_first_group() const { return Leads("2"); }
   bool Leads(Slice group) const {
     return Metric(absl::StrCat("role{group=\"", group,
                                "\",role=\"leader\"}")) == 1;
@@ -73,12 +75,12 @@ struct NodeState {
   std::string RoleOf(Slice node, Slice group = "2") const;
   // True if clients can use the node. Older versions have no `serving` metric;
   // for them, a known leader is enough.
-  bool serves() const {
+  bool is_serving() const {
     const auto serving = metrics.find("serving{group=\"2\"}");
     return serving == metrics.end() ? leader() != 0 : serving->second == 1;
   }
   // True while the node copies lost data from the others and does not vote.
-  bool recovers() const { return Metric("recovering{group=\"2\"}") == 1; }
+  bool is_recovering() const { return Metric("recovering{group=\"2\"}") == 1; }
   // How many more nodes may fail in `group`, as its leader sees it. Returns
   // nullopt if the node does not say that.
   std::optional<std::uint64_t> ToleranceIn(Slice group) const;
@@ -86,14 +88,16 @@ struct NodeState {
   // {"n2": "disk_hangs"}. The reasons are those of daemon::Problem.
   StringMap<std::string> ProblemsIn(Slice group) const;
   // True if the node started from a copy of its directory.
-  bool restored() const { return Metric("restored_copy{group=\"2\"}") == 1; }
+  bool is_restored_copy() const {
+    return Metric("restored_copy{group=\"2\"}") == 1;
+  }
   // True if the node is connected to all nodes except `except`. Also true if
   // `metrics` is empty.
   bool ReachesAllExcept(Slice except) const;
 
  private:
   // Sum of all metrics whose name starts with `begin`.
-  std::uint64_t Sum(Slice begin) const;
+  std::uint64_t SumMetricsWithPrefix(Slice begin) const;
 };
 
 // `binary` is the path of wringerd, which is used to read the directory.

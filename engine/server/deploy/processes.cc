@@ -26,12 +26,13 @@ void Reap() {
   }
 }
 
-std::vector<std::string> ServiceOf(const DeployedNode& node) {
+std::vector<std::string> SystemdArguments(const DeployedNode& node) {
   if (node.systemd) return {"systemd"};
   return {};
 }
 
-absl::Status Named(const DeployedNode& node, const absl::Status& status) {
+absl::Status PrefixWithNodeName(const DeployedNode& node,
+                                const absl::Status& status) {
   if (status.ok()) return status;
   return absl::Status(status.code(),
                       absl::StrCat(node.name, ": ", status.message()));
@@ -54,7 +55,7 @@ NodeState Deployment::Inspect(std::size_t i) const {
   const absl::StatusOr<std::string> text = RunOn(node, "look", {metrics});
   if (text.ok()) return DecodeState(*text);
   NodeState state;
-  state.unreachable = std::string(text.status().message());
+  state.unreachable_reason = std::string(text.status().message());
   return state;
 }
 
@@ -76,25 +77,25 @@ absl::Status PrepareDataDir(const Deployment& deployment,
     const absl::StatusOr<std::string> done = deployment.RunOn(
         node, "format", {absl::StrCat(node.number), lost ? "lost" : "new"},
         input);
-    WR_RETURN_IF_ERROR(Named(node, done.status()));
+    WR_RETURN_IF_ERROR(PrefixWithNodeName(node, done.status()));
   }
-  if (deployment.authority.empty() ||
+  if (deployment.authority_dir.empty() ||
       (state.formatted && !state.lacks_certificate)) {
     return absl::OkStatus();
   }
   if (std::error_code error;
-      !fs::exists(deployment.authority + "/ca.pem", error)) {
+      !fs::exists(deployment.authority_dir + "/ca.pem", error)) {
     for (const NodeState& other : deployment.InspectAll()) {
       if (!other.formatted || other.lacks_certificate) continue;
       return absl::FailedPreconditionError(absl::StrCat(
-          deployment.authority, " is missing, and ", other.name,
+          deployment.authority_dir, " is missing, and ", other.name,
           " would reject a new certificate authority. Restore it; or run "
           "`down`, "
           "remove ca.pem from the directory of each node, and run `up`"));
     }
   }
   WR_ASSIGN_OR_RETURN(const std::string certificate,
-                      NewCertificate(deployment.authority, node));
+                      NewCertificate(deployment.authority_dir, node));
   return deployment.RunOn(node, "certify", {}, certificate).status();
 }
 
@@ -128,14 +129,16 @@ std::optional<Refusal> CheckPorts(const Deployment& deployment,
 }
 
 absl::Status Start(const Deployment& deployment, const DeployedNode& node) {
-  return Named(node, deployment
-                         .RunOn(node, "start", ServiceOf(node),
-                                daemon::NodeFileText(node.options))
-                         .status());
+  return PrefixWithNodeName(node,
+                            deployment
+                                .RunOn(node, "start", SystemdArguments(node),
+                                       daemon::NodeFileText(node.options))
+                                .status());
 }
 
 absl::Status Stop(const Deployment& deployment, const DeployedNode& node) {
-  return Named(node, deployment.RunOn(node, "stop", ServiceOf(node)).status());
+  return PrefixWithNodeName(
+      node, deployment.RunOn(node, "stop", SystemdArguments(node)).status());
 }
 
 bool WaitUntil(int seconds, const std::function<bool()>& done) {
@@ -152,7 +155,7 @@ bool WaitUntil(int seconds, const std::function<bool()>& done) {
 std::string LastLogLine(const Deployment& deployment,
                         const DeployedNode& node) {
   const absl::StatusOr<std::string> line =
-      deployment.RunOn(node, "why", ServiceOf(node));
+      deployment.RunOn(node, "why", SystemdArguments(node));
   return line.ok() ? *line : std::string(line.status().message());
 }
 
@@ -173,9 +176,9 @@ absl::StatusOr<std::string> RenameAside(const Deployment& deployment,
   // ignored: at worst a new authority is created.
   std::error_code error;
   const std::string authority = last + "/authority";
-  if (!deployment.authority.empty() && fs::exists(authority, error)) {
+  if (!deployment.authority_dir.empty() && fs::exists(authority, error)) {
     fs::create_directories(folder, error);
-    fs::copy(authority, deployment.authority, error);
+    fs::copy(authority, deployment.authority_dir, error);
   }
   return last;
 }

@@ -17,7 +17,7 @@ struct Deployment {
   std::string binary;  // wringerd, on this machine
   // Directory of the authority that signs node certificates; empty if not
   // needed.
-  std::string authority;
+  std::string authority_dir;
   std::vector<DeployedNode> nodes;
 
   // Runs a task (tasks.h) for the node's directory on the node's machine.

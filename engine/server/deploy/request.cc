@@ -14,7 +14,7 @@ std::string Request::CommandFor(Slice verb) const {
 }
 
 void Request::PrintError(Slice what, Slice remedy) const {
-  report(what, remedy);
+  print_error(what, remedy);
 }
 
 Outcome Request::Refuse(Slice what, Slice remedy) const {
@@ -33,11 +33,11 @@ absl::Status HashPasswords(Request* request) {
   bool failed = false;
   const auto hash = [&](Slice user, Slice password) {
     const posix::ProcessResult ended =
-        posix::RunProgram({.words = {binary, "hash", "--salt",
-                                     absl::StrCat(user, " ", spec.folder)},
-                           .input = absl::StrCat(password, "\n")});
-    failed |= !ended.ok() || ended.out.empty();
-    return std::string(absl::StripSuffix(ended.out, "\n"));
+        posix::RunProgram({.argv = {binary, "hash", "--salt",
+                                    absl::StrCat(user, " ", spec.folder)},
+                           .stdin_text = absl::StrCat(password, "\n")});
+    failed |= !ended.ok() || ended.stdout_text.empty();
+    return std::string(absl::StripSuffix(ended.stdout_text, "\n"));
   };
   if (!spec.password.empty()) spec.password = hash("default", spec.password);
   spec.users = daemon::ReplacePasswords(spec.users, hash);
@@ -91,7 +91,7 @@ bool RejectWhileChanging(const Request& request) {
       "a node is being added or removed",
       absl::StrCat(
           "repeat the command that started the change: ", request.program,
-          " deploy ", CommandOf(request.roster, request.file)));
+          " deploy ", ResumeCommand(request.roster, request.file)));
   return true;
 }
 
@@ -110,7 +110,7 @@ Plan PlanOf(const Request& request, const std::vector<NodeState>& states) {
     absl::c_replace(plan.steps, Step::kCreate, Step::kRestore);
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (states[i].pid != 0 || plan.steps[i] == Step::kChange ||
+    if (states[i].pid != 0 || plan.steps[i] == Step::kJoinOrLeave ||
         plan.steps[i] == Step::kUnreachable) {
       continue;
     }

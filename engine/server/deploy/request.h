@@ -30,14 +30,15 @@ enum class Outcome : std::uint8_t {
 struct Request {
   std::string name;  // the cluster's name, for printed results
   DeploymentSpec spec;
-  std::uint32_t first_nodes = 0;  // initial number of nodes
-  daemon::NodeFile settings;      // common to all nodes
+  std::uint32_t initial_node_count = 0;  // initial number of nodes
+  daemon::NodeFile settings;             // common to all nodes
   Deployment deployment;
-  std::vector<std::size_t> chosen;  // indexes of the named nodes; default: all
+  // Indexes of the named nodes; default: all.
+  std::vector<std::size_t> selected_nodes;
   Roster roster;
-  std::optional<Change> change;  // for add, replace and remove
-  bool dry_run = false;          // dry run: only print the change
-  bool imports = false;          // Up starts nodes that refuse clients
+  std::optional<RosterChange> change;  // for add, replace and remove
+  bool dry_run = false;                // dry run: only print the change
+  bool is_importing = false;           // Up starts nodes that refuse clients
   // For restore: the backup directories, in order. For backup: the new
   // directory, followed by the earlier backup if only the changes since then
   // are wanted.
@@ -48,9 +49,10 @@ struct Request {
 
   std::string program;  // "wringer", for the commands in messages
   std::string file;     // the deployment file and the user's --set flags
-  std::function<void(Slice line)> say;   // progress and results
-  std::function<void(Slice line)> warn;  // prints what the command waits for
-  std::function<void(Slice what, Slice remedy)> report;  // prints an error
+  std::function<void(Slice line)> print_progress;  // progress and results
+  // Prints what the command waits for.
+  std::function<void(Slice line)> print_warning;
+  std::function<void(Slice what, Slice remedy)> print_error;  // prints an error
 
   std::string CommandFor(Slice verb) const;  // "wringer deploy up FILE"
   void PrintError(Slice what, Slice remedy = Slice()) const;

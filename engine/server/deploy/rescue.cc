@@ -43,8 +43,8 @@ struct LatestGroups {
            const daemon::ExportedGroup& group) {
     const auto known = groups.find(id);
     if (known != groups.end() &&
-        std::tie(known->second.upto.term, known->second.upto.index) >=
-            std::tie(group.upto.term, group.upto.index)) {
+        std::tie(known->second.applied.term, known->second.applied.index) >=
+            std::tie(group.applied.term, group.applied.index)) {
       return;
     }
     groups[id] = group;
@@ -58,7 +58,7 @@ absl::StatusOr<LatestGroups> ExportAll(const Request& request,
   const Deployment& deployment = request.deployment;
   LatestGroups latest;
   for (std::size_t i = 0; i < states.size(); ++i) {
-    if (!states[i].served) continue;
+    if (!states[i].has_served) continue;
     const DeployedNode& node = deployment.nodes[i];
     WR_RETURN_IF_ERROR(Stop(deployment, node));
     const bool witness = request.settings.replication.raft.witness &&
@@ -105,27 +105,27 @@ absl::Status CopyGroup(const DeployedNode& node,
             : absl::DataLossError(absl::StrCat("cannot read ", file));
 }
 
-absl::StatusOr<Commands> Merge(const Request& request,
-                               const LatestGroups& latest,
-                               const std::string& folder) {
+absl::StatusOr<CommandFile> MergeExports(const Request& request,
+                                         const LatestGroups& latest,
+                                         const std::string& folder) {
   WR_RETURN_IF_ERROR(posix::MakeDurableDir(folder));
   const std::string file = folder + "/data.resp";
-  Commands commands{.file = file};
+  CommandFile commands{.file = file};
   WR_RETURN_IF_ERROR(
       posix::ReplaceFile(file, ""));  // only the owner may read it
   std::ofstream out(file, std::ios::binary);
   for (const auto& [id, group] : latest.groups) {
     const DeployedNode* const node = latest.nodes.at(id);
-    request.say(absl::StrCat("  ",
-                             latest.groups.size() > 1
-                                 ? absl::StrCat("group ", id.value(), ": ")
+    request.print_progress(absl::StrCat(
+        "  ",
+        latest.groups.size() > 1 ? absl::StrCat("group ", id.value(), ": ")
                                  : "",
-                             node->name, " has the latest log, up to entry ",
-                             group.upto.index.value(), ", with ",
-                             Pluralize(group.keys, "key"), "\n"));
-    if (group.incomplete) {
-      request.say(absl::StrCat("  warning: ", node->name,
-                               " has lost later entries of this log\n"));
+        node->name, " has the latest log, up to entry ",
+        group.applied.index.value(), ", with ", Pluralize(group.keys, "key"),
+        "\n"));
+    if (group.may_lack_entries) {
+      request.print_progress(absl::StrCat(
+          "  warning: ", node->name, " has lost later entries of this log\n"));
     }
     WR_RETURN_IF_ERROR(CopyGroup(*node, group, file + ".part", &out));
     commands.keys += group.keys;
@@ -149,7 +149,7 @@ absl::Status KeepEarlierBackup(const Request& request,
       const std::string moved,
       DoTask({"move", backup, "earlier"}, "", request.deployment.binary));
   if (!moved.empty()) {
-    request.say(absl::StrCat(
+    request.print_progress(absl::StrCat(
         "  the backup from the previous rescue was moved to ", moved, "\n"));
   }
   return absl::OkStatus();
@@ -161,18 +161,18 @@ void WarnOfLoss(const Request& request, const std::vector<NodeState>& states,
                 const LatestGroups& latest) {
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (states[i].commit_hint_time == 0) continue;
-    request.say(absl::StrCat(
+    request.print_progress(absl::StrCat(
         "  the data of ", request.deployment.nodes[i].name, " is from ",
         absl::FormatTime("%Y-%m-%d %H:%M:%S UTC",
                          absl::FromUnixSeconds(states[i].commit_hint_time),
                          absl::UTCTimeZone()),
         " or earlier\n"));
   }
-  request.say(
+  request.print_progress(
       "  warning: acknowledged writes are lost if only the lost disks had "
       "them. A backup may have newer data\n");
   if (latest.groups.size() > 1) {
-    request.say(
+    request.print_progress(
         "  warning: if only the lost disks had part of a cross-group "
         "transaction, that transaction is incomplete\n");
   }
@@ -189,8 +189,9 @@ bool WitnessBlocks(const Request& request,
     return false;
   }
   return !WaitUntil(TimeoutWithElections(request, kElectionSeconds), [&] {
-    return absl::c_any_of(request.deployment.InspectAll(),
-                          [](const NodeState& now) { return now.serves(); });
+    return absl::c_any_of(
+        request.deployment.InspectAll(),
+        [](const NodeState& now) { return now.is_serving(); });
   });
 }
 
@@ -206,9 +207,9 @@ Outcome Rescue(const Request& request) {
   if (!repeated && RejectWhileUnfinished(request)) return Outcome::kRefused;
   std::vector<NodeState> states = OldAndNewNodes(request).InspectAll();
   for (const NodeState& state : states) {
-    if (state.unreachable.empty()) continue;
+    if (state.unreachable_reason.empty()) continue;
     return request.Refuse(
-        state.unreachable,
+        state.unreachable_reason,
         "list another machine in deployment.hosts if this one "
         "is lost");
   }
@@ -216,12 +217,12 @@ Outcome Rescue(const Request& request) {
   if (const std::optional<Refusal> wrong = CheckIdentities(nodes, states)) {
     return request.Refuse(wrong->what, wrong->remedy);
   }
-  const auto served = [](const NodeState& state) { return state.served; };
+  const auto served = [](const NodeState& state) { return state.has_served; };
   // Do not count a node that is still recovering its data from the others.
   const auto left = std::size_t(
       std::count_if(states.begin(), states.end(), [](const NodeState& state) {
-        return state.served &&
-               !(state.pid == 0 ? state.empty : state.recovers());
+        return state.has_served && !(state.pid == 0 ? state.is_empty_replacement
+                                                    : state.is_recovering());
       }));
   if (std::none_of(states.begin(), states.end(), served)) {
     return request.Refuse("no node has data",
@@ -247,7 +248,8 @@ Outcome Rescue(const Request& request) {
   if (!noted.ok()) return request.Fail(noted);
   const absl::StatusOr<LatestGroups> latest = ExportAll(request, states);
   if (!latest.ok()) return request.Fail(latest.status());
-  const absl::StatusOr<Commands> commands = Merge(request, *latest, backup);
+  const absl::StatusOr<CommandFile> commands =
+      MergeExports(request, *latest, backup);
   if (!commands.ok()) return request.Fail(commands.status());
   WarnOfLoss(request, states, *latest);
   return CreateClusterFrom(request, {*commands}, "lost");

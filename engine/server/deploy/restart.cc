@@ -13,14 +13,14 @@ namespace {
 
 constexpr int kCatchUpSeconds = 60;
 // A node that is at most this many log entries behind has caught up.
-constexpr std::uint64_t kCaughtUpEntries = 1'000;
+constexpr std::uint64_t kMaxRestartLagEntries = 1'000;
 // After this many polls, the command prints what it is waiting for.
 constexpr int kPollsBeforeMessage = 50;
 
-std::uint64_t NewestOf(const std::vector<NodeState>& states) {
+std::uint64_t MaxTotalApplied(const std::vector<NodeState>& states) {
   std::uint64_t newest = 0;
   for (const NodeState& state : states) {
-    newest = std::max(newest, state.applied());
+    newest = std::max(newest, state.total_applied());
   }
   return newest;
 }
@@ -29,14 +29,15 @@ std::uint64_t NewestOf(const std::vector<NodeState>& states) {
 // the node with `state` is not ready, or "" if it is.
 std::string WhyNotReady(const NodeState& state, Slice stops,
                         std::uint64_t newest) {
-  if (!state.serves()) return "is not serving yet";
-  if (state.recovers()) return "is recovering lost data from its peers";
+  if (!state.is_serving()) return "is not serving yet";
+  if (state.is_recovering()) return "is recovering lost data from its peers";
   if (state.Metric("disk_hangs") == 1) return "has a stalled disk";
   if (state.leader() == 0 && !state.ReachesAllExcept(stops)) {
     return "is not connected to all of its peers";
   }
-  if (state.applied() + kCaughtUpEntries >= newest) return {};
-  return absl::StrCat("is ", newest - state.applied(), " log entries behind");
+  if (state.total_applied() + kMaxRestartLagEntries >= newest) return {};
+  return absl::StrCat("is ", newest - state.total_applied(),
+                      " log entries behind");
 }
 
 // Waits until all nodes except `except` are ready, and prints what it waits
@@ -51,7 +52,7 @@ std::string AwaitOthers(const Request& request, std::size_t except) {
   std::string said;
   const auto ready = [&] {
     const std::vector<NodeState> states = deployment.InspectAll();
-    const std::uint64_t newest = NewestOf(states);
+    const std::uint64_t newest = MaxTotalApplied(states);
     reason.clear();
     for (std::size_t i = 0; i < states.size() && reason.empty(); ++i) {
       if (i == except) continue;
@@ -61,7 +62,7 @@ std::string AwaitOthers(const Request& request, std::size_t except) {
     // Most waits are short: do not mention them.
     if (!reason.empty() && ++looks > kPollsBeforeMessage && reason != said) {
       said = reason;
-      request.warn(absl::StrCat("  waiting: ", reason, "\n"));
+      request.print_warning(absl::StrCat("  waiting: ", reason, "\n"));
     }
     return reason.empty();
   };
@@ -92,8 +93,9 @@ bool RejectDownNodes(const Request& request,
   for (std::size_t i = 0; i < states.size(); ++i) {
     if (states[i].pid != 0 && !states[i].hangs) continue;
     down.push_back(request.deployment.nodes[i].name);
-    all_chosen &= std::find(request.chosen.begin(), request.chosen.end(), i) !=
-                  request.chosen.end();
+    all_chosen &=
+        std::find(request.selected_nodes.begin(), request.selected_nodes.end(),
+                  i) != request.selected_nodes.end();
   }
   if (down.empty() || (down.size() == 1 && all_chosen)) return false;
   request.PrintError(absl::StrCat(absl::StrJoin(down, " and "),
@@ -123,9 +125,9 @@ Outcome Restart(const Request& request) {
         "change all nodes at once: `down`, then `up`");
   }
   if (RejectDownNodes(request, states)) return Outcome::kUnhealthy;
-  std::vector<std::size_t> turns = request.chosen;
+  std::vector<std::size_t> turns = request.selected_nodes;
   std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {
-    return !states[i].leads();
+    return !states[i].leads_first_group();
   });
   std::stable_partition(turns.begin(), turns.end(), [&states](std::size_t i) {
     return states[i].pid == 0;
@@ -148,9 +150,9 @@ Outcome Restart(const Request& request) {
       return Outcome::kUnhealthy;
     }
     const std::string changed = ChangedOptions(deployment.nodes[i], states[i]);
-    request.say(absl::StrCat("  ", deployment.nodes[i].name, " restarted",
-                             changed.empty() ? "" : "   changed: ", changed,
-                             "\n"));
+    request.print_progress(
+        absl::StrCat("  ", deployment.nodes[i].name, " restarted",
+                     changed.empty() ? "" : "   changed: ", changed, "\n"));
   }
   return Outcome::kDone;
 }

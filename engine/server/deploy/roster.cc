@@ -17,13 +17,15 @@
 namespace wringer::deploy {
 namespace {
 
-std::string FileIn(const std::string& folder) { return folder + "/nodes.toml"; }
+std::string RosterPath(const std::string& folder) {
+  return folder + "/nodes.toml";
+}
 
-std::string Name(std::uint32_t node) {
+std::string FormatNode(std::uint32_t node) {
   return node == 0 ? "" : absl::StrCat("n", node);
 }
 
-std::string Names(const std::vector<std::uint32_t>& nodes) {
+std::string FormatNodes(const std::vector<std::uint32_t>& nodes) {
   return absl::StrJoin(nodes, " ", [](std::string* out, std::uint32_t node) {
     absl::StrAppend(out, "n", node);
   });
@@ -53,7 +55,8 @@ bool IsValid(const Roster& roster) {
   const auto known = [&roster](std::uint32_t node) {
     return node == 0 || Has(roster, node);
   };
-  return !roster.nodes.empty() && roster.next > roster.nodes.back() &&
+  return !roster.nodes.empty() &&
+         roster.next_node_number > roster.nodes.back() &&
          known(roster.joining) && known(roster.leaving);
 }
 
@@ -67,7 +70,8 @@ std::vector<std::uint32_t> Roster::Voters() const {
 
 Roster FirstRoster(std::uint32_t nodes) {
   Roster roster;
-  while (roster.next <= nodes) roster.nodes.push_back(roster.next++);
+  while (roster.next_node_number <= nodes)
+    roster.nodes.push_back(roster.next_node_number++);
   return roster;
 }
 
@@ -75,14 +79,14 @@ std::string RosterText(const Roster& roster) {
   return absl::StrCat(
       "# The nodes of this deployment. `wringer deploy` writes this file.\n"
       "nodes   = \"",
-      Names(roster.nodes), "\"\njoining = \"", Name(roster.joining),
-      "\"\nleaving = \"", Name(roster.leaving), "\"\nnext    = \"",
-      Name(roster.next), "\"\n");
+      FormatNodes(roster.nodes), "\"\njoining = \"", FormatNode(roster.joining),
+      "\"\nleaving = \"", FormatNode(roster.leaving), "\"\nnext    = \"",
+      FormatNode(roster.next_node_number), "\"\n");
 }
 
 absl::StatusOr<Roster> ReadRoster(Slice text) {
   Roster roster;
-  roster.next = 0;
+  roster.next_node_number = 0;
   int number = 0;
   for (const Slice line : absl::StrSplit(text, '\n')) {
     ++number;
@@ -94,7 +98,7 @@ absl::StatusOr<Roster> ReadRoster(Slice text) {
     bool valid = parts.size() == 3 && ReadNames(parts[1], &nodes);
     std::uint32_t* const one = key == "joining"   ? &roster.joining
                                : key == "leaving" ? &roster.leaving
-                               : key == "next"    ? &roster.next
+                               : key == "next"    ? &roster.next_node_number
                                                   : nullptr;
     if (one != nullptr) {
       valid = valid && nodes.size() <= 1;
@@ -114,12 +118,12 @@ absl::StatusOr<Roster> ReadRoster(Slice text) {
 
 absl::StatusOr<Roster> LoadRoster(const std::string& folder,
                                   std::uint32_t nodes) {
-  const absl::StatusOr<std::string> text = posix::ReadFile(FileIn(folder));
+  const absl::StatusOr<std::string> text = posix::ReadFile(RosterPath(folder));
   if (text.ok()) {
     absl::StatusOr<Roster> roster = ReadRoster(*text);
     if (roster.ok()) return roster;
     return absl::DataLossError(
-        absl::StrCat(FileIn(folder), ": ", roster.status().message()));
+        absl::StrCat(RosterPath(folder), ": ", roster.status().message()));
   }
   constexpr std::uint32_t kHighestNumber = 999;
   std::optional<Roster> found;
@@ -130,11 +134,11 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
         roster.nodes.empty()) {
       continue;
     }
-    roster.next = roster.nodes.back() + 1;
+    roster.next_node_number = roster.nodes.back() + 1;
     // The directory of a removed node has an old list.
     if (found && *found != roster) {
       return absl::DataLossError(absl::StrCat(
-          FileIn(folder),
+          RosterPath(folder),
           " is missing, and the nodes list different members. "
           "It needs lines like nodes = \"n2 n3 n4\" and next = \"n5\""));
     }
@@ -145,51 +149,53 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
 
 absl::Status SaveRoster(const std::string& folder, const Roster& roster) {
   const std::string text = RosterText(roster);
-  const absl::StatusOr<std::string> old = posix::ReadFile(FileIn(folder));
+  const absl::StatusOr<std::string> old = posix::ReadFile(RosterPath(folder));
   if (old.ok() && *old == text) return absl::OkStatus();
   WR_RETURN_IF_ERROR(posix::MakeDurableDir(folder));
-  return posix::ReplaceFile(FileIn(folder), text);
+  return posix::ReplaceFile(RosterPath(folder), text);
 }
 
-std::string CommandOf(const Roster& roster, Slice file) {
+std::string ResumeCommand(const Roster& roster, Slice file) {
   if (roster.leaving == 0) return absl::StrCat("add ", file);
   return absl::StrCat(roster.joining == 0 ? "remove " : "replace ", file, " ",
-                      Name(roster.leaving));
+                      FormatNode(roster.leaving));
 }
 
-std::optional<Refusal> Begin(const Change& change, Roster* roster) {
+std::optional<Refusal> BeginRosterChange(const RosterChange& change,
+                                         Roster* roster) {
   if (roster->changing()) {
-    if (change.adds == (roster->joining != 0) &&
-        change.removes == roster->leaving) {
+    if (change.adds_node == (roster->joining != 0) &&
+        change.node_to_remove == roster->leaving) {
       return {};
     }
-    if (!change.adds && change.removes == roster->joining &&
+    if (!change.adds_node && change.node_to_remove == roster->joining &&
         roster->leaving == 0) {
       // Cancel the addition: the joining node now leaves.
       roster->leaving = std::exchange(roster->joining, 0);
       return {};
     }
     return Refusal{
-        absl::StrCat("`", CommandOf(*roster, "FILE"), "` is not complete"),
+        absl::StrCat("`", ResumeCommand(*roster, "FILE"), "` is not complete"),
         "repeat that command first"};
   }
-  if (change.removes != 0 && !Has(*roster, change.removes)) {
-    return Refusal{absl::StrCat("unknown node n", change.removes),
-                   absl::StrCat("the nodes are ", Names(roster->nodes))};
+  if (change.node_to_remove != 0 && !Has(*roster, change.node_to_remove)) {
+    return Refusal{absl::StrCat("unknown node n", change.node_to_remove),
+                   absl::StrCat("the nodes are ", FormatNodes(roster->nodes))};
   }
-  if (!change.adds && roster->nodes.size() == 1) {
-    return Refusal{absl::StrCat(Names(roster->nodes), " is the only node"),
-                   "`replace` moves its data to a new node, `down` stops it"};
+  if (!change.adds_node && roster->nodes.size() == 1) {
+    return Refusal{
+        absl::StrCat(FormatNodes(roster->nodes), " is the only node"),
+        "`replace` moves its data to a new node, `down` stops it"};
   }
-  if (change.adds) {
-    if (!IsReplica(NodeId(roster->next))) {
+  if (change.adds_node) {
+    if (!IsReplica(NodeId(roster->next_node_number))) {
       return Refusal{"no node numbers are left",
                      "create a new deployment in another directory"};
     }
-    roster->joining = roster->next++;
+    roster->joining = roster->next_node_number++;
     roster->nodes.push_back(roster->joining);
   }
-  roster->leaving = change.removes;
+  roster->leaving = change.node_to_remove;
   return {};
 }
 

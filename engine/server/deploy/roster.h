@@ -28,7 +28,7 @@ struct Roster {
   std::vector<std::uint32_t> nodes;  // ascending
   std::uint32_t joining = 0;         // 0: none
   std::uint32_t leaving = 0;         // 0: none
-  std::uint32_t next = 1;
+  std::uint32_t next_node_number = 1;
 
   bool changing() const { return joining != 0 || leaving != 0; }
   // The nodes that vote when the change is complete.
@@ -50,9 +50,9 @@ absl::StatusOr<Roster> LoadRoster(const std::string& folder,
 absl::Status SaveRoster(const std::string& folder, const Roster& roster);
 
 // What `add`, `replace` and `remove` ask for.
-struct Change {
-  bool adds = false;
-  std::uint32_t removes = 0;  // 0: none
+struct RosterChange {
+  bool adds_node = false;
+  std::uint32_t node_to_remove = 0;  // 0: none
 };
 
 // Why a command was refused, and what the user can do.
@@ -62,12 +62,13 @@ struct Refusal {
 };
 
 // The command that continues the unfinished change, such as "replace FILE n3".
-std::string CommandOf(const Roster& roster, Slice file);
+std::string ResumeCommand(const Roster& roster, Slice file);
 
 // Records the start of the change in `*roster`, unless it has started already.
 // Removing the node that an unfinished `add` adds cancels that `add`. Returns a
 // refusal if the change is not possible.
-std::optional<Refusal> Begin(const Change& change, Roster* roster);
+std::optional<Refusal> BeginRosterChange(const RosterChange& change,
+                                         Roster* roster);
 
 }  // namespace wringer::deploy
 

@@ -34,7 +34,8 @@ absl::Status Reload(const Deployment& deployment, std::size_t i) {
       " failed to reload its keys: ", reply.empty() ? "no response" : reply));
 }
 
-// Gives each node the files that `files_of` returns for it (see FileLine).
+// Gives each node the files that `files_of` returns for it (see
+// EncodeFileLine).
 absl::Status Distribute(
     const Deployment& deployment,
     absl::FunctionRef<absl::StatusOr<std::string>(const DeployedNode&)>
@@ -63,31 +64,33 @@ absl::Status RotateSecret(const Request& request) {
           const std::pair<Slice, Slice> files = absl::StrSplit(pattern, '\n');
           const std::string old = absl::StrCat(
               absl::StripAsciiWhitespace(FromHex(files.second)), "\n");
-          return FileLine("secret", uses_it ? fresh + old : old + fresh);
+          return EncodeFileLine("secret", uses_it ? fresh + old : old + fresh);
         }));
   }
   WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode&) {
-    return FileLine("secret", fresh);
+    return EncodeFileLine("secret", fresh);
   }));
-  request.say("  all nodes have a new secret, and reject the old one\n");
+  request.print_progress(
+      "  all nodes have a new secret, and reject the old one\n");
   return absl::OkStatus();
 }
 
 // Makes all nodes trust exactly the authorities of the deployment.
 absl::Status DistributeAuthorities(const Deployment& deployment) {
   WR_ASSIGN_OR_RETURN(const std::string all,
-                      posix::ReadFile(deployment.authority + "/ca.pem"));
-  return Distribute(
-      deployment, [&](const DeployedNode&) { return FileLine("ca.pem", all); });
+                      posix::ReadFile(deployment.authority_dir + "/ca.pem"));
+  return Distribute(deployment, [&](const DeployedNode&) {
+    return EncodeFileLine("ca.pem", all);
+  });
 }
 
 absl::Status RotateAuthority(const Request& request) {
   const Deployment& deployment = request.deployment;
-  WR_RETURN_IF_ERROR(AddAuthority(deployment.authority));
+  WR_RETURN_IF_ERROR(AddAuthority(deployment.authority_dir));
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
-  request.say(absl::StrCat(
+  request.print_progress(absl::StrCat(
       "  the nodes trust both the old and the new authority; ",
-      deployment.authority,
+      deployment.authority_dir,
       "/ca.pem has both\n  give this file to all clients, and then: ",
       request.CommandFor("rotate"), " certificates\n"));
   return absl::OkStatus();
@@ -98,11 +101,11 @@ absl::Status RotateCertificates(const Request& request) {
   // `rotate authority` may have been interrupted.
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
   WR_RETURN_IF_ERROR(Distribute(deployment, [&](const DeployedNode& node) {
-    return NewCertificate(deployment.authority, node);
+    return NewCertificate(deployment.authority_dir, node);
   }));
-  WR_RETURN_IF_ERROR(DropOldAuthorities(deployment.authority));
+  WR_RETURN_IF_ERROR(DropOldAuthorities(deployment.authority_dir));
   WR_RETURN_IF_ERROR(DistributeAuthorities(deployment));
-  request.say(
+  request.print_progress(
       "  all nodes have new certificates, and trust only their authority\n");
   return absl::OkStatus();
 }
@@ -121,7 +124,7 @@ Outcome Rotate(const Request& request) {
         "deploy rotate requires one of: secret, certificates, authority",
         absl::StrCat("for example: ", request.CommandFor("rotate"), " secret"));
   }
-  if (rotate != RotateSecret && deployment.authority.empty()) {
+  if (rotate != RotateSecret && deployment.authority_dir.empty()) {
     return request.Refuse(
         "this cluster's certificates were not created by `deploy`",
         "replace your own certificate files on each machine, and send SIGHUP");

@@ -16,8 +16,8 @@
 namespace wringer::deploy {
 namespace {
 
-constexpr int kNoProgram = 127;
-constexpr int kNoConnection = 255;
+constexpr int kExitCommandNotFound = 127;
+constexpr int kExitSshFailed = 255;
 
 std::string Destination(const std::string& host) {
   return absl::StrContains(host, ':') ? absl::StrCat("ssh://", host) : host;
@@ -38,8 +38,8 @@ std::string ControlPath() {
 // Without a terminal, ssh cannot ask for a password: the machine must accept a
 // key. Tasks share one connection, which ends if the machine does not answer
 // for 15 s.
-std::vector<std::string> Ssh(const std::string& host,
-                             const std::vector<std::string>& words) {
+std::vector<std::string> SshCommandLine(const std::string& host,
+                                        const std::vector<std::string>& words) {
   std::string line;
   for (const std::string& word : words) {
     absl::StrAppend(&line, line.empty() ? "" : " ", ShellQuoted(word));
@@ -57,21 +57,22 @@ std::vector<std::string> Ssh(const std::string& host,
 
 absl::StatusOr<std::string> ResultOf(const std::string& host,
                                      const posix::ProcessResult& ended) {
-  if (ended.ok()) return ended.out;
-  if (ended.code == kNoConnection) {
+  if (ended.ok()) return ended.stdout_text;
+  if (ended.exit_code == kExitSshFailed) {
     return absl::UnavailableError(absl::StrCat(
         "ssh cannot reach ", host, ": try `ssh ", Destination(host), " true`"));
   }
-  if (ended.code == kNoProgram) {
+  if (ended.exit_code == kExitCommandNotFound) {
     return absl::FailedPreconditionError(
         absl::StrCat("`wringer` not found on ", host,
                      ": install the package there, and check the PATH"));
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat(host, ": ", absl::StripTrailingAsciiWhitespace(ended.out)));
+  return absl::FailedPreconditionError(absl::StrCat(
+      host, ": ", absl::StripTrailingAsciiWhitespace(ended.stdout_text)));
 }
 
-std::vector<std::string> TaskLine(const std::vector<std::string>& words) {
+std::vector<std::string> TaskCommandLine(
+    const std::vector<std::string>& words) {
   std::vector<std::string> line = {"wringer", "deploy", "task"};
   line.insert(line.end(), words.begin(), words.end());
   return line;
@@ -84,18 +85,20 @@ absl::StatusOr<std::string> DoTaskOn(const std::string& host,
                                      const std::string& input,
                                      const std::string& binary) {
   if (host.empty()) return DoTask(words, input, binary);
-  return ResultOf(host, posix::RunProgram({.words = Ssh(host, TaskLine(words)),
-                                           .input = input,
-                                           .in_file = "/dev/null"}));
+  return ResultOf(
+      host,
+      posix::RunProgram({.argv = SshCommandLine(host, TaskCommandLine(words)),
+                         .stdin_text = input,
+                         .stdin_file = "/dev/null"}));
 }
 
 absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to) {
-  return ResultOf(host,
-                  posix::RunProgram({.words = Ssh(host, {"cat", "--", from}),
-                                     .capture = false,
-                                     .in_file = "/dev/null",
-                                     .out_file = to}))
+  return ResultOf(host, posix::RunProgram(
+                            {.argv = SshCommandLine(host, {"cat", "--", from}),
+                             .capture_stdout = false,
+                             .stdin_file = "/dev/null",
+                             .stdout_file = to}))
       .status();
 }
 

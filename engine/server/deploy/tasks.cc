@@ -34,7 +34,7 @@ namespace fs = std::filesystem;
 
 constexpr int kStopSeconds = 30;
 // A node that was killed a moment ago may still have its ports.
-constexpr int kPortSeconds = 3;
+constexpr int kPortReleaseWaitSeconds = 3;
 constexpr int kBackupSeconds = 24 * 3600;
 
 struct Task {
@@ -47,15 +47,15 @@ struct Task {
     return i < others.size() ? Slice(others[i]) : Slice();
   }
   static absl::Status Run(const std::vector<std::string>& words) {
-    const posix::ProcessResult ended = posix::RunProgram({.words = words});
+    const posix::ProcessResult ended = posix::RunProgram({.argv = words});
     if (ended.ok()) return absl::OkStatus();
-    return absl::UnavailableError(
-        absl::StrCat(words.front(), " ", words[1], " failed: ", ended.out));
+    return absl::UnavailableError(absl::StrCat(words.front(), " ", words[1],
+                                               " failed: ", ended.stdout_text));
   }
 };
 using Result = absl::StatusOr<std::string>;
 
-std::string LogOf(const std::string& folder) { return folder + "/log.txt"; }
+std::string LogPath(const std::string& folder) { return folder + "/log.txt"; }
 
 Result Inspect(const Task& task) {
   return EncodeState(
@@ -63,24 +63,24 @@ Result Inspect(const Task& task) {
 }
 
 // The node's systemd unit. The Debian package installs the unit template.
-absl::StatusOr<std::string> UnitOf(const std::string& folder) {
+absl::StatusOr<std::string> SystemdUnitOf(const std::string& folder) {
   const posix::ProcessResult ended =
-      posix::RunProgram({.words = {"systemd-escape", "--path",
-                                   "--template=wringerd@.service", folder}});
+      posix::RunProgram({.argv = {"systemd-escape", "--path",
+                                  "--template=wringerd@.service", folder}});
   if (ended.ok()) {
-    return std::string(absl::StripTrailingAsciiWhitespace(ended.out));
+    return std::string(absl::StripTrailingAsciiWhitespace(ended.stdout_text));
   }
   return absl::UnavailableError("systemd is not running on this machine");
 }
 
 // The node's log file; under systemd, only the last line of its log.
 absl::StatusOr<std::string> EndOfLog(const Task& task) {
-  if (task.Word(0) != "systemd") return posix::ReadFile(LogOf(task.folder));
-  WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
+  if (task.Word(0) != "systemd") return posix::ReadFile(LogPath(task.folder));
+  WR_ASSIGN_OR_RETURN(const std::string unit, SystemdUnitOf(task.folder));
   return posix::RunProgram(
-             {.words = {"journalctl", "--quiet", "--output=cat", "--lines=1",
-                        "--identifier=wringerd", "--unit=" + unit}})
-      .out;
+             {.argv = {"journalctl", "--quiet", "--output=cat", "--lines=1",
+                       "--identifier=wringerd", "--unit=" + unit}})
+      .stdout_text;
 }
 
 Result LastLogLineTask(const Task& task) {
@@ -156,13 +156,13 @@ Result StoreCertificates(const Task& task) {
   return "";
 }
 
-Result UsersFile(const Task& task) {
+Result ReadUsersFile(const Task& task) {
   Result text = posix::ReadFile(task.folder + "/users");
   if (absl::IsNotFound(text.status())) return "";
   return text;
 }
 
-Result Write(const Task& task) {
+Result WriteNodeFile(const Task& task) {
   WR_RETURN_IF_ERROR(
       posix::ReplaceFile(task.folder + "/node.toml", task.input));
   const int pid = PidOf(task.folder);
@@ -170,7 +170,7 @@ Result Write(const Task& task) {
   return "";
 }
 
-Result MoveTo(const Task& task) {
+Result RenameDirAside(const Task& task) {
   std::error_code error;
   if (!fs::exists(task.folder, error)) {
     // An interrupted command may have renamed the target of a link.
@@ -228,9 +228,9 @@ std::string FirstAddressInUse(const Task& task) {
   return taken == task.others.end() ? "" : *taken;
 }
 
-Result Ports(const Task& task) {
+Result AwaitFreePorts(const Task& task) {
   std::string taken;
-  WaitUntil(kPortSeconds, [&] {
+  WaitUntil(kPortReleaseWaitSeconds, [&] {
     taken = FirstAddressInUse(task);
     return taken.empty();
   });
@@ -270,16 +270,16 @@ Result StartNode(const Task& task) {
   WR_RETURN_IF_ERROR(
       posix::ReplaceFile(task.folder + "/node.toml", task.input));
   if (task.Word(0) != "systemd") {
-    WR_ASSIGN_OR_RETURN(
-        const int pid,
-        Spawn({task.binary, "run", "--data", task.folder}, LogOf(task.folder)));
+    WR_ASSIGN_OR_RETURN(const int pid,
+                        Spawn({task.binary, "run", "--data", task.folder},
+                              LogPath(task.folder)));
     // Other commands see that the node runs only after it has locked its
     // directory.
     WaitUntil(kStopSeconds,
               [&] { return PidOf(task.folder) != 0 || ::kill(pid, 0) != 0; });
     return "";
   }
-  WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
+  WR_ASSIGN_OR_RETURN(const std::string unit, SystemdUnitOf(task.folder));
   WR_RETURN_IF_ERROR(
       Task::Run({"chown", "-R", "wringer:wringer", task.folder}));
   WR_RETURN_IF_ERROR(
@@ -290,7 +290,7 @@ Result StartNode(const Task& task) {
 Result StopNode(const Task& task) {
   const int pid = PidOf(task.folder);
   if (task.Word(0) == "systemd") {
-    WR_ASSIGN_OR_RETURN(const std::string unit, UnitOf(task.folder));
+    WR_ASSIGN_OR_RETURN(const std::string unit, SystemdUnitOf(task.folder));
     WR_RETURN_IF_ERROR(
         Task::Run({"systemctl", "disable", "--now", unit, "--quiet"}));
   } else if (pid != 0 && ::kill(pid, SIGTERM) != 0 && errno != ESRCH) {
@@ -303,7 +303,7 @@ Result StopNode(const Task& task) {
   }
   return absl::UnavailableError(
       absl::StrCat("the node did not stop within ", kStopSeconds, " s: see ",
-                   LogOf(task.folder), ", or stop it with kill -9 ", pid));
+                   LogPath(task.folder), ", or stop it with kill -9 ", pid));
 }
 
 // ---- data ----
@@ -376,15 +376,15 @@ Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
-  posix::Subprocess program{.words = {task.binary, "export", "--help"}};
+  posix::Subprocess program{.argv = {task.binary, "export", "--help"}};
   // An older wringerd does not know --retire, so look for it in the help.
   const bool asks =
-      absl::StrContains(posix::RunProgram(program).out, "--retire");
-  program.words = {task.binary, "export", "--data", task.folder, "--to", file};
-  if (asks) program.words.push_back("--retire");
+      absl::StrContains(posix::RunProgram(program).stdout_text, "--retire");
+  program.argv = {task.binary, "export", "--data", task.folder, "--to", file};
+  if (asks) program.argv.push_back("--retire");
   const posix::ProcessResult ended = posix::RunProgram(program);
   // An incomplete export has a summary too, although its exit code is not 0.
-  if (ended.out.starts_with("keys = ")) return ended.out;
+  if (ended.stdout_text.starts_with("keys = ")) return ended.stdout_text;
   return absl::UnavailableError("its data cannot be read");  // see stderr
 }
 
@@ -394,18 +394,18 @@ constexpr std::pair<Slice, Result (*)(const Task&)> kTasks[] = {
     {"format", Format},
     {"pattern", ClusterIdentity},
     {"certify", StoreCertificates},
-    {"write", Write},
-    {"ports", Ports},
+    {"write", WriteNodeFile},
+    {"ports", AwaitFreePorts},
     {"start", StartNode},
     {"stop", StopNode},
     {"order", RunAdminCommand},
     {"import", ImportFile},
     {"backup", BackUpNode},
     {"export", ExportNode},
-    {"move", MoveTo},
+    {"move", RenameDirAside},
     {"fetched", RemoveBackup},
     {"clients", AdmitClients},
-    {"users", UsersFile}};
+    {"users", ReadUsersFile}};
 
 }  // namespace
 
@@ -422,18 +422,18 @@ absl::StatusOr<std::string> DoTask(const std::vector<std::string>& words,
   return absl::InvalidArgumentError("no such task: is this an older version?");
 }
 
-std::string FileLine(Slice name, Slice text) {
+std::string EncodeFileLine(Slice name, Slice text) {
   return absl::StrCat(name, " ", absl::BytesToHexString(text), "\n");
 }
 
 std::string EncodeState(const NodeState& state) {
   std::string text = absl::StrCat(
       "formatted ", int{state.formatted}, "\nname ", state.name, "\nserved ",
-      int{state.served}, "\npid ", state.pid, "\nhangs ", int{state.hangs},
+      int{state.has_served}, "\npid ", state.pid, "\nhangs ", int{state.hangs},
       "\nuncertified ", int{state.lacks_certificate}, "\ncluster ",
-      state.cluster, "\ndiverged ", state.diverged, "\nnoted_at ",
+      state.cluster, "\ndiverged ", state.diverged_groups, "\nnoted_at ",
       state.commit_hint_time, "\nimporting ", int{state.importing}, "\nempty ",
-      int{state.empty}, "\n");
+      int{state.is_empty_replacement}, "\n");
   for (const auto& [name, value] : state.metrics) {
     absl::StrAppend(&text, "metric ", name, " ", value, "\n");
   }
@@ -451,15 +451,15 @@ NodeState DecodeState(Slice text) {
     if (key == "formatted") state.formatted = value == "1";
     if (key == "name") state.name = std::string(value);
     if (key == "cluster") state.cluster = std::string(value);
-    if (key == "diverged") state.diverged = std::string(value);
+    if (key == "diverged") state.diverged_groups = std::string(value);
     if (key == "noted_at" &&
         !absl::SimpleAtoi(value, &state.commit_hint_time)) {
       state.commit_hint_time = 0;
     }
-    if (key == "served") state.served = value == "1";
+    if (key == "served") state.has_served = value == "1";
     if (key == "uncertified") state.lacks_certificate = value == "1";
     if (key == "importing") state.importing = value == "1";
-    if (key == "empty") state.empty = value == "1";
+    if (key == "empty") state.is_empty_replacement = value == "1";
     if (key == "hangs") state.hangs = value == "1";
     if (key == "pid" && !absl::SimpleAtoi(value, &state.pid)) state.pid = 0;
     if (key == "metric") {

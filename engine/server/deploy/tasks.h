@@ -12,7 +12,7 @@
 //   pattern FOLDER            returns node.id and secret, for a new node of the
 //                             same cluster
 //   certify FOLDER            stores small files, such as certificates. Input:
-//                             a FileLine for each
+//                             a EncodeFileLine for each
 //   users FOLDER              returns the file `users`, or "" if there is none
 //   write FOLDER              stores node.toml (input); the node reloads it
 //   ports ADDRESS...          returns the first address still in use after 3 s
@@ -58,7 +58,7 @@ absl::Status Fetch(const std::string& host, const std::string& from,
                    const std::string& to);
 
 // One line of the input of the task `certify`.
-std::string FileLine(Slice name, Slice text);
+std::string EncodeFileLine(Slice name, Slice text);
 
 std::string EncodeState(const NodeState& state);
 NodeState DecodeState(Slice text);

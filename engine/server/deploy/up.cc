@@ -45,22 +45,23 @@ absl::Status CreateDataDirs(const Request& request, const Plan& plan,
     if (!states[i].name.empty() && like == nullptr) like = &nodes[i];
   }
   for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (plan.steps[i] == Step::kChange || plan.steps[i] == Step::kUnreachable) {
+    if (plan.steps[i] == Step::kJoinOrLeave ||
+        plan.steps[i] == Step::kUnreachable) {
       continue;
     }
     WR_RETURN_IF_ERROR(PrepareDataDir(request.deployment, nodes[i], states[i],
                                       like, plan.steps[i] == Step::kRestore));
     if (like == nullptr) like = &nodes[i];
     if (!request.users.empty() && !states[i].formatted) {
-      WR_RETURN_IF_ERROR(
-          request.deployment
-              .RunOn(nodes[i], "certify", {}, FileLine("users", request.users))
-              .status());
+      WR_RETURN_IF_ERROR(request.deployment
+                             .RunOn(nodes[i], "certify", {},
+                                    EncodeFileLine("users", request.users))
+                             .status());
     }
-    if (states[i].importing == request.imports) continue;
+    if (states[i].importing == request.is_importing) continue;
     WR_RETURN_IF_ERROR(
         request.deployment
-            .RunOn(nodes[i], "clients", {request.imports ? "off" : "on"})
+            .RunOn(nodes[i], "clients", {request.is_importing ? "off" : "on"})
             .status());
   }
   return OnlyStoppedNodesMoved(nodes, states)
@@ -76,11 +77,11 @@ void AwaitRecovery(const Request& request,
   for (const std::size_t i : started) {
     const auto recovered = [&] {
       const NodeState state = request.deployment.Inspect(i);
-      return !state.metrics.empty() && !state.recovers();
+      return !state.metrics.empty() && !state.is_recovering();
     };
     if (WaitUntil(TimeoutWithElections(request, kServeSeconds), recovered))
       continue;
-    request.say(
+    request.print_progress(
         absl::StrCat("  ! ", request.deployment.nodes[i].name,
                      " is still recovering lost data; to check its progress: ",
                      request.CommandFor("status"), "\n"));
@@ -103,7 +104,7 @@ Outcome AwaitService(const Request& request,
       // Under systemd, a node writes its pid a moment after it has started.
       const auto age = std::chrono::steady_clock::now() - begin;
       if (state.pid == 0 && age > std::chrono::seconds(1)) dead = i;
-      if (!state.serves()) return dead < deployment.nodes.size();
+      if (!state.is_serving()) return dead < deployment.nodes.size();
     }
     return true;
   });
@@ -116,7 +117,7 @@ Outcome AwaitService(const Request& request,
   if (!done) {
     const bool copies =
         absl::c_any_of(deployment.InspectAll(), [](const NodeState& state) {
-          return state.restored() && state.recovers();
+          return state.is_restored_copy() && state.is_recovering();
         });
     request.PrintError(
         absl::StrCat("the nodes are not serving after ", seconds, " s"),
@@ -127,7 +128,7 @@ Outcome AwaitService(const Request& request,
     return Outcome::kUnhealthy;
   }
   const auto took = std::chrono::steady_clock::now() - begin;
-  request.say(absl::StrCat(
+  request.print_progress(absl::StrCat(
       leader == 0 ? "  serving" : absl::StrCat("  n", leader, " is the leader"),
       " after ",
       absl::FormatDuration(absl::FromChrono(
@@ -149,7 +150,7 @@ Outcome Up(const Request& request) {
   std::vector<std::size_t> started;
   std::string text;
   bool hangs = false;
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     const DeployedNode& node = deployment.nodes[i];
     if (!status.ok()) return request.Fail(status);
     // Look again, because CreateDataDirs may have told the node new addresses.
@@ -163,8 +164,8 @@ Outcome Up(const Request& request) {
                       request.CommandFor("restart"), "\n");
     }
     if (plan.steps[i] == Step::kUnreachable) {
-      absl::StrAppend(&text, "  ! ", node.name, ": ", states[i].unreachable,
-                      "\n");
+      absl::StrAppend(&text, "  ! ", node.name, ": ",
+                      states[i].unreachable_reason, "\n");
       hangs = true;
       continue;
     }
@@ -173,14 +174,14 @@ Outcome Up(const Request& request) {
       hangs = true;
     }
     // Start a leaving node too, because the others may need its vote.
-    const bool changes = plan.steps[i] == Step::kChange;
+    const bool changes = plan.steps[i] == Step::kJoinOrLeave;
     if (changes) {
       absl::StrAppend(
           &text, "  ", node.name,
           " is being added or removed; to continue: ", request.program,
-          " deploy ", CommandOf(request.roster, request.file), "\n");
+          " deploy ", ResumeCommand(request.roster, request.file), "\n");
     }
-    if (states[i].pid != 0 && !states[i].serves() && !changes &&
+    if (states[i].pid != 0 && !states[i].is_serving() && !changes &&
         !states[i].hangs) {
       absl::StrAppend(&text, "  ", node.name,
                       " is running, but not serving yet\n");
@@ -194,11 +195,12 @@ Outcome Up(const Request& request) {
                     changed.empty() ? "" : "   changed: ", changed, "\n");
   }
   if (!status.ok()) return request.Fail(status);
-  if (!started.empty() && !deployment.authority.empty()) {
+  if (!started.empty() && !deployment.authority_dir.empty()) {
     absl::StrAppend(&text, "  clients need --tls --cacert ",
-                    deployment.authority, "/ca.pem\n");
+                    deployment.authority_dir, "/ca.pem\n");
   }
-  request.say(text.empty() ? "  all nodes are running; nothing to do\n" : text);
+  request.print_progress(
+      text.empty() ? "  all nodes are running; nothing to do\n" : text);
   const Outcome code =
       started.empty() ? Outcome::kDone : AwaitService(request, started);
   return hangs ? Outcome::kUnhealthy : code;

@@ -18,7 +18,7 @@ class OperationSink {
  public:
   virtual ~OperationSink() = default;
   // Must not yield. May move the contents out of `completion`.
-  virtual void OnOperation(client::Completion& completion) = 0;
+  virtual void OnOperationDone(client::Completion& completion) = 0;
 };
 
 // The newest version of a key.
@@ -34,7 +34,9 @@ class Cluster {
   // Reads a key immediately, with the guarantees of the read level `strong`.
   // Returns false if that is not possible; the caller must then submit a read.
   // `found->value` is valid until the next call.
-  virtual bool ReadNow(Slice /*key*/, LocalValue* /*found*/) { return false; }
+  virtual bool TryReadLocally(Slice /*key*/, LocalValue* /*found*/) {
+    return false;
+  }
   // Assigns the operation an id and starts it. `sink` gets the result later,
   // never during this call, and must live until then. `lane_hint` is any
   // number; it selects the lane (lanes.h); callers pass the id of their
@@ -47,7 +49,7 @@ class Cluster {
   // Returns which group owns which keys. Queries need it to ask each group for
   // its part. Valid until the next event.
   virtual const shard::Table& Table(std::uint64_t /*spread*/) {
-    return one_group_;
+    return single_group_table_;
   }
   // See client::GroupAccess::Groups.
   virtual std::vector<GroupId> Groups() { return {}; }
@@ -58,7 +60,7 @@ class Cluster {
   }
 
  private:
-  const shard::Table one_group_;
+  const shard::Table single_group_table_;
 };
 
 }  // namespace wringer::gateway

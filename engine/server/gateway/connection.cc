@@ -24,7 +24,7 @@ constexpr resp::ParserLimits kUnauthenticatedLimits{.line_bytes = 4 << 10,
                                                     .arguments = 10,
                                                     .argument_bytes = 16 << 10,
                                                     .command_bytes = 16 << 10,
-                                                    .skips = false};
+                                                    .skip_oversized = false};
 
 // These commands may have to wait for Accounts.
 bool IsUserCommand(CommandId id) {
@@ -57,7 +57,7 @@ Connection::Connection(Gateway* gateway, ReplySink* sink, std::string address,
       id_(++gateway->stats.connections),
       address_(std::move(address)),
       is_operator_(is_operator),
-      since_(gateway->env->clock->Monotonic()),
+      connected_at_(gateway->env->clock->Monotonic()),
       read_level_(gateway->options.read_level),
       write_level_(gateway->options.write_level) {
   LogOut();
@@ -95,7 +95,7 @@ void Connection::EndInput() {
   if (!paused_) ProcessCommands();
 }
 
-void Connection::OnRead() {
+void Connection::OnRepliesDrained() {
   if (task_ != nullptr) return task_->Resume();
   if (paused_) ProcessCommands();
 }
@@ -107,16 +107,17 @@ void Connection::ProcessCommands() {
   paused_ = paused_ && sink_->full();
   while (task_ == nullptr && !closing_ && !paused_) {
     if (!has_command_ && !TakeCommand()) break;
-    if (!(skipped_ ? RefuseSkipped() : Begin())) break;
+    if (!(command_skipped_ ? RefuseOversizedCommand() : TryStartCommand()))
+      break;
     has_command_ = false;
     login_ = nullptr;
     paused_ = sink_->full();  // short commands can have long replies
   }
   if (task_ == nullptr && !run_.empty()) {
     const RequestKind work =
-        run_.writes ? RequestKind::kWrite : RequestKind::kRead;
+        run_.has_writes ? RequestKind::kWrite : RequestKind::kRead;
     const std::size_t commands = run_.commands;
-    task_bytes_ = run_.memory();
+    task_bytes_ = run_.memory_bytes();
     Await(StartRun(gateway_, AsCaller(), std::exchange(run_, CommandRun())),
           work, commands);
   }
@@ -127,13 +128,13 @@ void Connection::ProcessCommands() {
 
 bool Connection::TakeCommand() {
   const resp::Parser::Result result = parser_.Next();
-  if (result == resp::Parser::Result::kMore) return false;
+  if (result == resp::Parser::Result::kIncomplete) return false;
   if (result == resp::Parser::Result::kError) {
     closing_ = true;
     ReplyError(absl::StrCat("ERR ", parser_.error()));
     return false;
   }
-  skipped_ = result == resp::Parser::Result::kTooLarge;
+  command_skipped_ = result == resp::Parser::Result::kTooLarge;
   has_command_ = true;
   return true;
 }
@@ -141,16 +142,17 @@ bool Connection::TakeCommand() {
 void Connection::Await(Task* task, RequestKind work, std::size_t commands) {
   task_ = task;
   request_kind_ = work;
-  commands_ = commands;
-  began_ = gateway_->env->clock->Monotonic();
+  task_command_count_ = commands;
+  task_began_at_ = gateway_->env->clock->Monotonic();
 }
 
 void Connection::OnTaskDone(const std::string& replies) {
   task_ = nullptr;
   task_bytes_ = 0;
-  const Nanos took = gateway_->env->clock->Monotonic() - began_;
-  gateway_->stats.durations[std::size_t(request_kind_)].Add(took, commands_);
-  if (commands_ > 0) {
+  const Nanos took = gateway_->env->clock->Monotonic() - task_began_at_;
+  gateway_->stats.durations[std::size_t(request_kind_)].Add(
+      took, task_command_count_);
+  if (task_command_count_ > 0) {
     gateway_->stats.time_by_command[std::size_t(timed_command_)] += took;
     MaybeLogSlow(took);
   }
@@ -159,7 +161,7 @@ void Connection::OnTaskDone(const std::string& replies) {
   ProcessCommands();
 }
 
-bool Connection::OnTaskPart(const std::string& replies) {
+bool Connection::OnPartialReplies(const std::string& replies) {
   sink_->output()->append(replies);
   sink_->OnReplies(/*last=*/false);
   return !sink_->full();
@@ -187,7 +189,7 @@ bool Connection::MustWait(const CommandInfo* command) const {
          !run_.CanAdd(command->access, command->id == CommandId::kMsetnx);
 }
 
-std::string Connection::Refusal(const CommandInfo* command) const {
+std::string Connection::RefusalError(const CommandInfo* command) const {
   if (command == nullptr) {
     const Slice name = parser_[0];
     const Slice why = resp::WhyUnsupported(name);
@@ -212,15 +214,15 @@ std::string Connection::Refusal(const CommandInfo* command) const {
   return Redirection(*command);
 }
 
-bool Connection::RefuseSkipped() {
+bool Connection::RefuseOversizedCommand() {
   if (MustWait(nullptr)) return false;
   ++gateway_->stats.commands;
-  if (transaction_) transaction_->broken = true;
+  if (transaction_) transaction_->has_refused_command = true;
   ReplyError(absl::StrCat("ERR ", parser_.error()));
   return true;
 }
 
-bool Connection::Begin() {
+bool Connection::TryStartCommand() {
   // Cache the lookup, because most clients repeat the same command.
   if (last_command_ == nullptr ||
       !absl::EqualsIgnoreCase(last_command_->name, parser_[0])) {
@@ -236,15 +238,15 @@ bool Connection::Begin() {
   }
   ++gateway_->stats.commands;
   if (command != nullptr) {
-    ++gateway_->stats.by_command[std::size_t(command->id)];
+    ++gateway_->stats.calls_by_command[std::size_t(command->id)];
     if (command->access != Access::kConnection) timed_command_ = command->id;
   }
-  const std::string refusal = Refusal(command);
+  const std::string refusal = RefusalError(command);
   if (refusal.empty() && TryLocalRead(*command)) return true;
   if (refusal.empty() && command->access != Access::kConnection)
     SaveForSlowLog();
   if (!refusal.empty()) {
-    if (transaction_) transaction_->broken = true;
+    if (transaction_) transaction_->has_refused_command = true;
     // After MOVED, the client repeats the WATCH on another connection.
     watch_refused_ |=
         absl::StartsWith(refusal, "NOPERM") && command->id == CommandId::kWatch;
@@ -255,19 +257,19 @@ bool Connection::Begin() {
   } else if (transaction_ && command->id != CommandId::kQuit &&
              command->id != CommandId::kReset) {
     const std::string error = Enqueue(*command);
-    transaction_->broken |= !error.empty();
+    transaction_->has_refused_command |= !error.empty();
     error.empty() ? Reply("+QUEUED\r\n") : ReplyError(error);
   } else if (command->id == CommandId::kDbsize) {
     StartQuery("count * within 60s");  // millions of keys take seconds
   } else if (command->id == CommandId::kQuery) {
     StartQuery(parser_[1]);
   } else if (command->access == Access::kKeyspace && command->first_key > 0) {
-    StartChange(*command);
+    StartReadModifyWrite(*command);
   } else if (command->id == CommandId::kFlushall ||
              command->id == CommandId::kFlushdb) {
     StartFlushAll();
   } else if (command->access == Access::kKeyspace) {
-    StartList();
+    StartKeyListing();
   } else if (command->access == Access::kConnection) {
     BeginWithoutKeys(*command);
   } else if (!TryFastPath(*command)) {
@@ -280,7 +282,7 @@ void Connection::BeginWithoutKeys(const CommandInfo& command) {
   if (StartUserChange(command)) return;
   Reply(ExecuteLocal(command));
   // These commands take no time, so log them only if the threshold is 0.
-  if (gateway_->slow.Wants(0)) {
+  if (gateway_->slow_log.ShouldLog(0)) {
     SaveForSlowLog();
     MaybeLogSlow(0);
   }
@@ -293,7 +295,7 @@ bool Connection::TryLocalRead(const CommandInfo& command) {
     return false;
   }
   LocalValue near;
-  if (!gateway_->cluster->ReadNow(parser_[1], &near)) return false;
+  if (!gateway_->cluster->TryReadLocally(parser_[1], &near)) return false;
   resp::Writer out(protocol_, sink_->output());
   WriteGetReply(near, out);
   ++(near.found ? gateway_->stats.hits : gateway_->stats.misses);
@@ -303,8 +305,8 @@ bool Connection::TryLocalRead(const CommandInfo& command) {
 
 bool Connection::TryFastPath(const CommandInfo& command) {
   const RequestLimits& limits = gateway_->options.limits;
-  if (!run_.empty() || !parser_.is_last() || gateway_->options.leaderless ||
-      parser_[1].size() > limits.key_bytes) {
+  if (!run_.empty() || !parser_.is_last_buffered() ||
+      gateway_->options.leaderless || parser_[1].size() > limits.key_bytes) {
     return false;
   }
   if (command.id == CommandId::kGet) {
@@ -329,7 +331,7 @@ std::string Connection::ReadArguments(const CommandInfo& command,
                       gateway_->env->clock->Wall() / kMillisecond, request);
   if (invalid != nullptr) *invalid = !error.empty();
   if (error.empty() && gateway_->options.leaderless) {
-    error = LeaderlessError(*request, gateway_->options.merges);
+    error = LeaderlessError(*request, gateway_->options.merges_counters);
   }
   return error;
 }
@@ -352,7 +354,7 @@ void Connection::AddToRun(const CommandInfo& command) {
   run_.Add(protocol_, std::move(request));
 }
 
-void Connection::StartList() {
+void Connection::StartKeyListing() {
   Listing listing;
   const std::string error = ReadListing(parser_, &gateway_->cursors, &listing);
   if (!error.empty()) return ReplyError(error);
@@ -376,7 +378,7 @@ void Connection::StartFlushAll() {
 }
 
 // Starts a command that first reads values and then changes them.
-void Connection::StartChange(const CommandInfo& command) {
+void Connection::StartReadModifyWrite(const CommandInfo& command) {
   Request request;
   const std::string error = ReadArguments(command, &request);
   if (!error.empty()) return ReplyError(error);
@@ -412,7 +414,7 @@ void Connection::ControlTransaction(const CommandInfo& command) {
     if (transaction_) return ReplyError("ERR MULTI calls can not be nested");
     Transaction begun;
     begun.run.transaction = true;
-    begun.broken = watch_refused_;
+    begun.has_refused_command = watch_refused_;
     transaction_ = std::move(begun);
     return Reply("+OK\r\n");
   }
@@ -479,18 +481,19 @@ std::string Connection::Watch() {
 
 void Connection::Exec() {
   Transaction transaction = *std::exchange(transaction_, std::nullopt);
-  if (watched_ != nullptr) transaction.run.watched = WatchConditions(*watched_);
+  if (watched_ != nullptr)
+    transaction.run.watch_conditions = WatchConditions(*watched_);
   Unwatch();
   const CommandRun& run = transaction.run;
-  if (transaction.broken) {
+  if (transaction.has_refused_command) {
     return ReplyError(
         "EXECABORT Transaction discarded because of previous errors.");
   }
-  if (run.ops > 0 || !run.watched.empty()) {
-    const auto start = run.reads_first ? StartPlannedRun : StartRun;
-    task_bytes_ = run.memory();
+  if (run.ops > 0 || !run.watch_conditions.empty()) {
+    const auto start = run.needs_read_phase ? StartPlannedRun : StartRun;
+    task_bytes_ = run.memory_bytes();
     return Await(start(gateway_, AsCaller(), run),
-                 run.writes ? RequestKind::kWrite : RequestKind::kRead,
+                 run.has_writes ? RequestKind::kWrite : RequestKind::kRead,
                  run.commands);
   }
   std::string reply;
@@ -502,7 +505,7 @@ void Connection::Exec() {
 std::string Connection::Enqueue(const CommandInfo& command) {
   CommandRun& run = transaction_->run;
   // EXEC will refuse a broken transaction, so do not keep its commands.
-  if (transaction_->broken) run = CommandRun();
+  if (transaction_->has_refused_command) run = CommandRun();
   const std::size_t most = gateway_->options.limits.command_bytes;
   if (IsInformational(command.id)) {
     run.AddReply(ExecuteLocal(command));

@@ -41,7 +41,7 @@ class ReplySink {
   // Closes the connection, even if replies are not sent yet.
   virtual void Abort() { OnReplies(/*last=*/true); }
   // True if the client has too many unread replies. Further replies should then
-  // wait until Connection::OnRead.
+  // wait until Connection::OnRepliesDrained.
   virtual bool full() const { return false; }
 };
 
@@ -65,18 +65,19 @@ class Connection final : private TaskOwner {
   // Size of received commands that wait for earlier ones. While it is large, do
   // not call Feed.
   std::size_t waiting_bytes() const {
-    return task_ != nullptr || paused_ ? parser_.buffered() : 0;
+    return task_ != nullptr || paused_ ? parser_.buffered_bytes() : 0;
   }
 
   // Size of the input, commands and watched keys that the connection keeps in
   // memory. Replies are not counted.
-  std::size_t held_bytes() const {
-    return parser_.buffered() + task_bytes_ + (watched_ ? watched_bytes_ : 0) +
-           (transaction_ ? transaction_->run.memory() : 0);
+  std::size_t buffered_bytes() const {
+    return parser_.buffered_bytes() + task_bytes_ +
+           (watched_ ? watched_bytes_ : 0) +
+           (transaction_ ? transaction_->run.memory_bytes() : 0);
   }
   bool authenticated() const { return authenticated_; }
   // Call when the client has read all replies.
-  void OnRead();
+  void OnRepliesDrained();
   // Call when the list of users has changed. The connection gets the new
   // permissions of its user, or ends if that user is deleted or switched off.
   // New permissions make its open transaction fail. If its user has got a first
@@ -92,7 +93,8 @@ class Connection final : private TaskOwner {
   // A transaction between MULTI and EXEC.
   struct Transaction {
     CommandRun run;
-    bool broken = false;  // a command was refused, so EXEC will fail
+    // A command was refused, so EXEC will fail.
+    bool has_refused_command = false;
   };
 
   Caller AsCaller() {
@@ -106,15 +108,16 @@ class Connection final : private TaskOwner {
   // Takes the next command from the parser. False if there is none.
   bool TakeCommand();
   // Starts the parsed command. Returns false if it must wait for earlier ones.
-  bool Begin();
+  bool TryStartCommand();
   void BeginWithoutKeys(const resp::CommandInfo& command);
-  // Like Begin, for a command that the parser skipped because it is too large.
-  bool RefuseSkipped();
+  // Like TryStartCommand, for a command that the parser skipped because it is
+  // too large.
+  bool RefuseOversizedCommand();
   // Waits for `task`. `commands` is the number of commands that it executes.
   void Await(Task* task, RequestKind work, std::size_t commands = 1);
   bool MustWait(const resp::CommandInfo* command) const;
   // Returns the error if the command cannot be executed at all, else "".
-  std::string Refusal(const resp::CommandInfo* command) const;
+  std::string RefusalError(const resp::CommandInfo* command) const;
   // Reads the arguments of a command on keys. Returns the error if the cluster
   // cannot execute it, else an empty string. Sets `*invalid` if Redis would
   // return that error too, and not only this server because of its limits.
@@ -126,15 +129,15 @@ class Connection final : private TaskOwner {
   // waiting before or after it. Returns false for any other command.
   bool TryFastPath(const resp::CommandInfo& command);
   void AddToRun(const resp::CommandInfo& command);
-  void StartList();
+  void StartKeyListing();
   void StartFlushAll();
   void StartQuery(Slice text);
-  void StartChange(const resp::CommandInfo& command);
+  void StartReadModifyWrite(const resp::CommandInfo& command);
   // Sends `reply` after the replies of all earlier commands.
   void Reply(std::string reply);
   void ReplyError(Slice text);
   void OnTaskDone(const std::string& replies) override;
-  bool OnTaskPart(const std::string& replies) override;
+  bool OnPartialReplies(const std::string& replies) override;
   void OnReplyTruncated() override;
 
   void ControlTransaction(const resp::CommandInfo& command);
@@ -148,32 +151,32 @@ class Connection final : private TaskOwner {
   // Defined in commands/level_commands.cc. Commands that change the read or
   // write level wait for earlier commands.
   static bool ChangesLevels(resp::CommandId id);
-  std::string ChooseRead(Slice level);
-  void Levels(resp::Writer& out);
+  std::string SetReadLevel(Slice level);
+  void HandleLevels(resp::Writer& out);
   void SetReadonly(bool readonly, resp::Writer& out);
 
   // commands/group_command.cc: commands for operators.
-  void Group(resp::Writer& out) const;
+  void HandleGroup(resp::Writer& out) const;
 
   // commands/cluster_command.cc.
-  void Cluster(resp::Writer& out) const;
+  void HandleCluster(resp::Writer& out) const;
   // Returns the MOVED error that sends the client to the leader, or "" if this
   // node serves the command.
   std::string Redirection(const resp::CommandInfo& command) const;
 
   // commands/server_commands.cc: commands about the connection and the server.
   std::string ExecuteLocal(const resp::CommandInfo& command);
-  void Ping(resp::Writer& out) const;
-  void Select(resp::Writer& out) const;
-  void Time(resp::Writer& out) const;
+  void HandlePing(resp::Writer& out) const;
+  void HandleSelect(resp::Writer& out) const;
+  void HandleTime(resp::Writer& out) const;
   void KillClients(resp::Writer& out);
-  void Hello(resp::Writer& out);
-  void Client(resp::Writer& out);
-  void Command(resp::Writer& out) const;
-  void CommandKeys(resp::Writer& out) const;
-  void Config(resp::Writer& out);
-  void SetConfig(resp::Writer& out);
-  void ShowSlow(resp::Writer& out);
+  void HandleHello(resp::Writer& out);
+  void HandleClient(resp::Writer& out);
+  void HandleCommand(resp::Writer& out) const;
+  void HandleCommandGetKeys(resp::Writer& out) const;
+  void HandleConfig(resp::Writer& out);
+  void HandleConfigSet(resp::Writer& out);
+  void HandleSlowLog(resp::Writer& out);
   // Saves the current command's words for SLOWLOG. Of a run, only the first
   // command is saved.
   void SaveForSlowLog();
@@ -182,7 +185,7 @@ class Connection final : private TaskOwner {
   void SetName(Slice name, resp::Writer& out);
 
   // commands/info_command.cc.
-  void Info(resp::Writer& out) const;
+  void HandleInfo(resp::Writer& out) const;
 
   // commands/user_commands.cc.
   const User* FindEnabled(Slice name) const;  // null if there is no such user
@@ -194,12 +197,12 @@ class Connection final : private TaskOwner {
   // True if the current command has given a valid password of this user.
   bool MayLogIn(Slice name) const;
   void LogInAs(Slice name);  // REQUIRES: MayLogIn(name)
-  void Auth(resp::Writer& out);
+  void HandleAuth(resp::Writer& out);
   // Returns the error if the user may not execute the command, else "".
   std::string CommandPermissionError(const resp::CommandInfo& command) const;
   // Starts ACL SETUSER or ACL DELUSER. Returns false for any other command.
   bool StartUserChange(const resp::CommandInfo& command);
-  void Acl(resp::Writer& out) const;
+  void HandleAcl(resp::Writer& out) const;
   void ShowDenials(resp::Writer& out) const;
   // Makes this a connection of the default user, who may have to log in.
   void LogOut();
@@ -212,7 +215,7 @@ class Connection final : private TaskOwner {
   const std::uint64_t id_;
   const std::string address_;
   const bool is_operator_;
-  const Nanos since_;
+  const Nanos connected_at_;
   std::string name_;
   std::string library_;
   std::string library_version_;
@@ -227,7 +230,7 @@ class Connection final : private TaskOwner {
   resp::Parser parser_;
   const resp::CommandInfo* last_command_ = nullptr;  // cache of the last lookup
   bool has_command_ = false;  // parser_ holds a command that has not started
-  bool skipped_ = false;      // the parser skipped its arguments
+  bool command_skipped_ = false;  // the parser skipped its arguments
   bool closing_ = false;
   bool processing_ = false;
   bool paused_ = false;  // until the client has read its replies
@@ -235,11 +238,11 @@ class Connection final : private TaskOwner {
   CommandRun run_;        // commands that have not started
   Task* task_ = nullptr;  // the task being executed, or null
   RequestKind request_kind_ = RequestKind::kRead;  // of task_
-  std::size_t commands_ = 0;
+  std::size_t task_command_count_ = 0;
   resp::CommandId timed_command_{};  // the last command of task_ or run_
   std::size_t task_bytes_ = 0;       // size of task_'s commands
-  Nanos began_ = 0;
-  std::vector<std::string> words_;  // task_'s first command, shortened
+  Nanos task_began_at_ = 0;
+  std::vector<std::string> slow_log_words_;  // task_'s first command, shortened
   std::optional<Transaction> transaction_;
   std::shared_ptr<WatchedKeys> watched_;  // null if no key is watched
   std::size_t watched_bytes_ = 0;         // size of the watched keys

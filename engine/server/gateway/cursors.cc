@@ -6,30 +6,33 @@ namespace wringer::gateway {
 namespace {
 
 // About the memory of one cursor, without its key.
-constexpr std::size_t kCursorBytes = 192;
+constexpr std::size_t kCursorOverheadBytes = 192;
 
 }  // namespace
 
-std::uint64_t Cursors::Keep(std::uint64_t owner, std::string next_key) {
-  bytes_ += kCursorBytes + next_key.size();
-  next_keys_.emplace_hint(next_keys_.end(), ++last_, std::move(next_key));
-  Owned& owned = owned_[owner];
-  if (!owned.empty()) ranks_.erase(RankOf(owner, owned));
-  owned.push_back(last_);
-  ranks_.insert(RankOf(owner, owned));
+std::uint64_t Cursors::Create(std::uint64_t owner, std::string next_key) {
+  bytes_ += kCursorOverheadBytes + next_key.size();
+  next_keys_.emplace_hint(next_keys_.end(), ++last_cursor_,
+                          std::move(next_key));
+  CursorList& owned = cursors_by_owner_[owner];
+  if (!owned.empty()) eviction_order_.erase(RankOf(owner, owned));
+  owned.push_back(last_cursor_);
+  eviction_order_.insert(RankOf(owner, owned));
   while (bytes_ > kMaxBytes) DropOne();
-  return last_;
+  return last_cursor_;
 }
 
 void Cursors::DropOne() {
-  const Rank first = ranks_.extract(ranks_.begin()).value();
-  bytes_ -= kCursorBytes + next_keys_.extract(first.oldest).mapped().size();
-  Owned& owned = owned_.at(first.owner);
+  const EvictionRank first =
+      eviction_order_.extract(eviction_order_.begin()).value();
+  bytes_ -=
+      kCursorOverheadBytes + next_keys_.extract(first.oldest).mapped().size();
+  CursorList& owned = cursors_by_owner_.at(first.owner);
   owned.pop_front();
   if (owned.empty()) {
-    owned_.erase(first.owner);
+    cursors_by_owner_.erase(first.owner);
   } else {
-    ranks_.insert(RankOf(first.owner, owned));
+    eviction_order_.insert(RankOf(first.owner, owned));
   }
 }
 

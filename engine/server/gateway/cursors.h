@@ -26,35 +26,35 @@ class Cursors {
  public:
   static constexpr std::size_t kMaxBytes = 32 << 20;
 
-  explicit Cursors(const env::Env& env) : last_(env.entropy >> 12) {}
+  explicit Cursors(const env::Env& env) : last_cursor_(env.entropy >> 12) {}
   // `owner` is the id of the connection. Returns the cursor, which is never 0.
-  std::uint64_t Keep(std::uint64_t owner, std::string next_key);
+  std::uint64_t Create(std::uint64_t owner, std::string next_key);
   // Null if the cursor is unknown or was dropped.
   const std::string* Find(std::uint64_t cursor) const;
 
  private:
   // Orders the owners: the first one is the next to lose a cursor.
-  struct Rank {
+  struct EvictionRank {
     std::size_t cursors = 0;
     std::uint64_t oldest = 0;
     std::uint64_t owner = 0;
-    bool operator<(const Rank& other) const {
+    bool operator<(const EvictionRank& other) const {
       return cursors != other.cursors ? cursors > other.cursors
                                       : oldest < other.oldest;
     }
   };
-  using Owned = std::list<std::uint64_t>;  // oldest first
+  using CursorList = std::list<std::uint64_t>;  // oldest first
 
-  static Rank RankOf(std::uint64_t owner, const Owned& owned) {
+  static EvictionRank RankOf(std::uint64_t owner, const CursorList& owned) {
     return {.cursors = owned.size(), .oldest = owned.front(), .owner = owner};
   }
   void DropOne();
 
-  std::uint64_t last_;
+  std::uint64_t last_cursor_;
   std::size_t bytes_ = 0;
-  std::map<std::uint64_t, std::string> next_keys_;  // by cursor
-  std::map<std::uint64_t, Owned> owned_;            // by owner
-  std::set<Rank> ranks_;
+  std::map<std::uint64_t, std::string> next_keys_;        // by cursor
+  std::map<std::uint64_t, CursorList> cursors_by_owner_;  // by owner
+  std::set<EvictionRank> eviction_order_;
 };
 
 }  // namespace wringer::gateway

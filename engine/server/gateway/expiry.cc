@@ -30,15 +30,16 @@ std::string ParseExpiryTime(const CommandInfo& command, Slice text,
   if (!number) return kNotInteger;
   std::int64_t time = 0;
   std::int64_t end = 0;
-  if (*number < least || __builtin_mul_overflow(*number, unit.factor, &time) ||
+  if (*number < least ||
+      __builtin_mul_overflow(*number, unit.ms_per_unit, &time) ||
       __builtin_add_overflow(time, unit.from_now ? now : 0, &end)) {
     return absl::StrCat("ERR invalid expire time in '", command.name,
                         "' command");
   }
   // Avoid the absolute time 0, which would mean "never expires".
   if (time == 0 && !unit.from_now) time = -1;
-  op->end.time = time;
-  op->end.from_now = unit.from_now;
+  op->expiry.time = time;
+  op->expiry.from_now = unit.from_now;
   return {};
 }
 
@@ -56,19 +57,20 @@ std::string ReadExpire(const CommandInfo& command, const Parser& arguments,
       ParseExpiryTime(command, arguments[2], {seconds ? 1000 : 1, from_now},
                       now, std::numeric_limits<std::int64_t>::min(), op);
   if (!error.empty()) return error;
-  Op::Expiry& end = op->end;
+  Op::Expiry& end = op->expiry;
   for (std::size_t i = 3; i < arguments.size(); ++i) {
     const std::string word = absl::AsciiStrToUpper(arguments[i]);
     if (word != "NX" && word != "XX" && word != "GT" && word != "LT") {
       return absl::StrCat("ERR Unsupported option ",
                           arguments[i].substr(0, 128));
     }
-    end.if_none |= word == "NX";
-    end.if_some |= word == "XX";
+    end.if_no_expiry |= word == "NX";
+    end.if_has_expiry |= word == "XX";
     end.if_later |= word == "GT";
     end.if_earlier |= word == "LT";
   }
-  if (end.if_none && (end.if_some || end.if_later || end.if_earlier)) {
+  if (end.if_no_expiry &&
+      (end.if_has_expiry || end.if_later || end.if_earlier)) {
     return "ERR NX and XX, GT or LT options at the same time are not "
            "compatible";
   }

@@ -23,7 +23,7 @@ inline constexpr char kNotInteger[] =
     "ERR value is not an integer or out of range";
 
 struct TimeUnit {
-  std::int64_t factor = 1;  // milliseconds per unit
+  std::int64_t ms_per_unit = 1;  // milliseconds per unit
   bool from_now = false;
 };
 // Returns the unit for EX and PX (a time to live) and for EXAT and PXAT (an

@@ -44,7 +44,7 @@ struct GatewayOptions {
   bool leaderless = false;
   // True if a leaderless cluster merges changes of counters (versions =
   // "merge").
-  bool merges = false;
+  bool merges_counters = false;
   // The default levels of a new connection.
   wire::WriteLevel write_level;
   wire::ReadLevel read_level;
@@ -102,17 +102,17 @@ struct GatewayStats {
   std::uint64_t connections = 0;  // accepted so far
   std::uint64_t commands = 0;
   // Number of calls of each known command, by CommandId.
-  std::array<std::uint64_t, resp::kCommandIds> by_command{};
+  std::array<std::uint64_t, resp::kCommandCount> calls_by_command{};
   // How long clients waited for each command. The time of commands that are
   // executed together counts for the last of them.
-  std::array<Nanos, resp::kCommandIds> time_by_command{};
+  std::array<Nanos, resp::kCommandCount> time_by_command{};
   std::uint64_t hits = 0;    // keys that reading commands have found
   std::uint64_t misses = 0;  // keys that they have not found
   // The time from the start of a command to its reply, indexed by
   // `RequestKind`. Commands that are executed together get the same duration.
-  std::array<DurationCounts, 3> durations;
-  std::uint64_t failed = 0;   // commands that were not executed
-  std::uint64_t unknown = 0;  // commands with an unknown outcome
+  std::array<DurationHistogram, 3> durations;
+  std::uint64_t failed_commands = 0;   // commands that were not executed
+  std::uint64_t unknown_outcomes = 0;  // commands with an unknown outcome
 };
 
 class Accounts;
@@ -136,8 +136,8 @@ struct Gateway {
   Denials denials;
   Cursors cursors;
   GatewayStats stats;
-  SlowLog slow;
-  std::size_t listed_bytes = 0;  // bytes buffered for replies to KEYS
+  SlowLog slow_log;
+  std::size_t keys_reply_bytes = 0;  // bytes buffered for replies to KEYS
   std::map<std::uint64_t, Connection*> connections;  // by CLIENT ID
 };
 

@@ -63,14 +63,17 @@ std::string TakePrefix(Slice* pattern) {
 
 }  // namespace
 
-Glob::Glob(Slice pattern) : prefix_(TakePrefix(&pattern)), rest_(pattern) {
-  for (std::size_t at = 0; at < rest_.size();) {
-    if (rest_[at] == '*') {
-      stars_.at(elements_.size() / 64) |= BitOf(elements_.size());
+Glob::Glob(Slice pattern)
+    : prefix_(TakePrefix(&pattern)), pattern_after_prefix_(pattern) {
+  for (std::size_t at = 0; at < pattern_after_prefix_.size();) {
+    if (pattern_after_prefix_[at] == '*') {
+      star_mask_.at(element_offsets_.size() / 64) |=
+          BitOf(element_offsets_.size());
       ++at;
     } else {
-      elements_.push_back(at);
-      MatchesOne(rest_, &at, 0);  // only to find the end of the element
+      element_offsets_.push_back(at);
+      MatchesOne(pattern_after_prefix_, &at,
+                 0);  // only to find the end of the element
     }
   }
 }
@@ -79,16 +82,16 @@ Glob::Glob(Slice pattern) : prefix_(TakePrefix(&pattern)), rest_(pattern) {
 // it reads each byte of the text only once.
 bool Glob::Matches(Slice text) {
   if (!absl::StartsWith(text, prefix_)) return false;
-  const std::size_t last = elements_.size() / 64;
-  const std::uint64_t all = BitOf(elements_.size());
+  const std::size_t last = element_offsets_.size() / 64;
+  const std::uint64_t all = BitOf(element_offsets_.size());
   Bits matched{1};  // bit i: the text so far matches the first i elements
   for (const char c : text.substr(prefix_.size())) {
-    if ((matched[last] & stars_[last] & all) != 0) return true;
+    if ((matched[last] & star_mask_[last] & all) != 0) return true;
     const Bits& takers = ElementsMatching(static_cast<unsigned char>(c));
     std::uint64_t carry = 0;
     for (std::size_t i = 0; i <= last; ++i) {
       const std::uint64_t taken = matched[i] & takers[i];
-      matched[i] = taken << 1 | carry | (matched[i] & stars_[i]);
+      matched[i] = taken << 1 | carry | (matched[i] & star_mask_[i]);
       carry = taken >> 63;
     }
   }
@@ -99,9 +102,9 @@ const Glob::Bits& Glob::ElementsMatching(unsigned char c) {
   if (mask_index_[c] == 0) {
     Bits& takers = match_masks_.emplace_back();
     mask_index_[c] = std::uint16_t(match_masks_.size());
-    for (std::size_t i = 0; i < elements_.size(); ++i) {
-      std::size_t at = elements_[i];
-      if (MatchesOne(rest_, &at, c)) takers[i / 64] |= BitOf(i);
+    for (std::size_t i = 0; i < element_offsets_.size(); ++i) {
+      std::size_t at = element_offsets_[i];
+      if (MatchesOne(pattern_after_prefix_, &at, c)) takers[i / 64] |= BitOf(i);
     }
   }
   return match_masks_[mask_index_[c] - 1u];

@@ -16,8 +16,9 @@ namespace wringer::gateway {
 inline constexpr std::size_t kMaxPatternBytes = 256;  // without the prefix
 
 class Glob {
+  // REQUIRES: !IsTooLong(pattern).
  public:
-  explicit Glob(Slice pattern);  // REQUIRES: !IsTooLong(pattern)
+  explicit Glob(Slice pattern);
   // The time is linear in the length of `text`.
   bool Matches(Slice text);
 
@@ -28,10 +29,11 @@ class Glob {
   const Bits& ElementsMatching(unsigned char c);
 
   const std::string prefix_;
-  const std::string rest_;
-  // Where each element begins in `rest_`. An element matches one byte.
-  std::vector<std::size_t> elements_;
-  Bits stars_{};  // bit i: a '*' follows the first i elements
+  const std::string pattern_after_prefix_;
+  // Where each element begins in `pattern_after_prefix_`. An element matches
+  // one byte.
+  std::vector<std::size_t> element_offsets_;
+  Bits star_mask_{};  // bit i: a '*' follows the first i elements
   std::vector<Bits> match_masks_;
   // Index in `match_masks_` + 1; 0: none.
   std::array<std::uint16_t, 256> mask_index_{};

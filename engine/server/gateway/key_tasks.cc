@@ -56,11 +56,11 @@ class KeyTask : public ClusterTask {
   virtual void OnRead(txn::MultiReadResult result) = 0;
   virtual void OnWritten(const txn::BatchResult& result) = 0;
   virtual void OnFailed(const Completion& completion) {
-    RefuseFailed(completion);
+    FinishWithFailure(completion);
   }
 
  private:
-  void OnOperation(Completion& completion) override {
+  void OnOperationDone(Completion& completion) override {
     if (abandoned()) return Finish({});
     if (completion.op_outcome != client::OpOutcome::kOk)
       return OnFailed(completion);
@@ -112,7 +112,8 @@ class PlannedRun final : public KeyTask {
            IsRename(item.request.command->id);
   }
   static bool PutsIfAbsent(const CommandRun::Item& item) {
-    return item.request.command != nullptr && item.request.needs_absence();
+    return item.request.command != nullptr &&
+           item.request.requires_absent_keys();
   }
 
   void OnRead(txn::MultiReadResult result) override {
@@ -137,7 +138,7 @@ class PlannedRun final : public KeyTask {
     returned_ = copied_ = 0;
     pending_.clear();
     std::size_t bytes = run_.bytes;
-    Batch batch{.expects = run_.watched, .ops = {}};
+    Batch batch{.expects = run_.watch_conditions, .ops = {}};
     batch.expects.insert(batch.expects.end(), tags_.begin(), tags_.end());
     for (CommandRun::Item& item : plan_.items) {
       if (Moves(item)) bytes += Move(&item);
@@ -151,7 +152,7 @@ class PlannedRun final : public KeyTask {
       }
     }
     ApplyPending();
-    if (returned_ > txn::kMaxReturnedBytes) return Refuse(kReturnsTooMuch);
+    if (returned_ > txn::kMaxReturnedBytes) return Refuse(kReplyTooLargeError);
     if (!run_.transaction && batch.ops.empty()) return Done({});
     Write(batch);
   }
@@ -191,9 +192,10 @@ class PlannedRun final : public KeyTask {
                           .key = to,
                           .value = *moved.value,
                           .is_record = moved.is_record}};
-    if (moved.expires != 0) {
-      item->request.ops.push_back(
-          {.kind = Op::Kind::kExpire, .key = to, .end = ExpiryOf(from, moved)});
+    if (moved.expires_at_ms != 0) {
+      item->request.ops.push_back({.kind = Op::Kind::kExpire,
+                                   .key = to,
+                                   .expiry = ExpiryOf(from, moved)});
     }
     return moved.value->size();
   }
@@ -203,10 +205,11 @@ class PlannedRun final : public KeyTask {
   Op::Expiry ExpiryOf(const std::string& key,
                       const txn::Version& version) const {
     const auto given = delivered_.find(key);
-    if (given != delivered_.end() && now_ + given->second == version.expires) {
+    if (given != delivered_.end() &&
+        now_ + given->second == version.expires_at_ms) {
       return {.time = given->second, .from_now = true};
     }
-    return {.time = version.expires};
+    return {.time = version.expires_at_ms};
   }
 
   // Applies `op` to the local copy `state_`, so that later commands see its
@@ -227,7 +230,7 @@ class PlannedRun final : public KeyTask {
               : 0;
       copied_ += std::max(filled, value ? value->size() : 0);
     }
-    if (op.end.from_now) delivered_[op.key] = op.end.time;
+    if (op.expiry.from_now) delivered_[op.key] = op.expiry.time;
     pending_.push_back(op);
   }
 
@@ -249,8 +252,8 @@ class PlannedRun final : public KeyTask {
   }
 
   void OnWritten(const txn::BatchResult& result) override {
-    if (!result.failed) return Done(result.results);
-    if (*result.failed < run_.watched.size()) {
+    if (!result.failed_expect_index) return Done(result.results);
+    if (*result.failed_expect_index < run_.watch_conditions.size()) {
       return Finish(protocol() == 2 ? "*-1\r\n" : "_\r\n");
     }
     if (++tries_ < kMaxTries) return OnValuesRead();
@@ -276,8 +279,8 @@ class PlannedRun final : public KeyTask {
   std::vector<Op> pending_;            // not yet applied to `state_`
   std::int64_t now_ = 0;
   std::size_t returned_ = 0;
-  std::size_t copied_ =
-      0;  // bytes of values that `PredictEffect` has processed
+  // Bytes of values that `PredictEffect` has processed.
+  std::size_t copied_ = 0;
   int tries_ = 0;
 };
 
@@ -361,7 +364,7 @@ class Update final : public KeyTask {
   }
 
   void OnWritten(const txn::BatchResult& result) override {
-    if (result.failed) {
+    if (result.failed_expect_index) {
       reply_.clear();
       return ++tries_ < kMaxTries ? OnValuesRead() : Refuse(kContentionError);
     }
@@ -388,8 +391,8 @@ class Flush final : public KeyTask {
 
  private:
   void OnRead(txn::MultiReadResult result) override {
-    more_ = result.more;
-    next_ = std::move(result.next);
+    more_ = result.has_more;
+    next_ = std::move(result.next_key);
     if (result.items.empty()) return Continue();
     Batch batch;
     for (ReadItem& item : result.items) {
@@ -407,8 +410,8 @@ class Flush final : public KeyTask {
   }
 
   void OnFailed(const Completion& completion) override {
-    if (!deleted_) return RefuseFailed(completion);
-    ++gateway_->stats.unknown;
+    if (!deleted_) return FinishWithFailure(completion);
+    ++gateway_->stats.unknown_outcomes;
     Refuse("UNKNOWN only some keys were deleted: repeat the command");
   }
 

@@ -38,7 +38,7 @@ client::MultiGroupClient& Lanes::AssignLane(std::uint64_t lane_hint,
                                             OperationSink* sink,
                                             client::Operation* operation) {
   operation->op = ReserveOpIds(1);
-  waiting_.emplace(operation->op, sink);
+  sinks_by_op_.emplace(operation->op, sink);
   return *clients_[lane_hint % clients_.size()];
 }
 
@@ -61,11 +61,11 @@ OpId Lanes::ReserveOpIds(std::size_t count) {
 }
 
 void Lanes::OnCompleted(client::Completion& completion) {
-  const auto it = waiting_.find(completion.op);
-  WR_CHECK(it != waiting_.end());
+  const auto it = sinks_by_op_.find(completion.op);
+  WR_CHECK(it != sinks_by_op_.end());
   OperationSink* const sink = it->second;
-  waiting_.erase(it);
-  sink->OnOperation(completion);
+  sinks_by_op_.erase(it);
+  sink->OnOperationDone(completion);
 }
 
 }  // namespace wringer::gateway

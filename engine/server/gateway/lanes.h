@@ -45,7 +45,7 @@ class Lanes final : public Cluster, private client::CompletionSink {
                 client::Operation operation, OperationSink* sink) override;
   // Replaces the nodes of the cluster.
   void SetNodes(const std::vector<NodeId>& nodes);
-  std::size_t outstanding() const { return waiting_.size(); }
+  std::size_t outstanding_operations() const { return sinks_by_op_.size(); }
 
  private:
   void OnCompleted(client::Completion& completion) override;
@@ -57,7 +57,7 @@ class Lanes final : public Cluster, private client::CompletionSink {
   client::SessionTokens tokens_;
   std::vector<std::unique_ptr<client::MultiGroupClient>> clients_;
   OpId next_op_;
-  absl::flat_hash_map<OpId, OperationSink*> waiting_;  // look-up only
+  absl::flat_hash_map<OpId, OperationSink*> sinks_by_op_;  // look-up only
 };
 
 }  // namespace wringer::gateway

@@ -75,13 +75,13 @@ class LeaderlessRun final : public ClusterTask {
     operation.write_level = caller_.write_level;
     if (op.kind == Op::Kind::kPutWithExpiry) {
       // There is no leader, so use the clock of this node.
-      const Nanos now = op.end.from_now ? gateway_->env->clock->Wall() : 0;
-      operation.time = op.end.time + now / kMillisecond;
+      const Nanos now = op.expiry.from_now ? gateway_->env->clock->Wall() : 0;
+      operation.time = op.expiry.time + now / kMillisecond;
     }
     Submit(std::move(operation));
   }
 
-  void OnOperation(Completion& completion) override {
+  void OnOperationDone(Completion& completion) override {
     // A client that has disconnected does not expect its other commands to be
     // executed.
     if (abandoned()) return Finish({});
@@ -123,7 +123,7 @@ class LeaderlessRun final : public ClusterTask {
     held_ = 0;
     std::string part;
     replies_.Write(&part);
-    if (DeliverPart(part)) Next();
+    if (DeliverPartialReplies(part)) Next();
   }
 
   void OnResume() override { Next(); }
@@ -132,9 +132,9 @@ class LeaderlessRun final : public ClusterTask {
   void ShowVersions(const wire::ClientReply& reply) {
     CommandRun::Item& item = run_.items[item_];
     resp::Writer out(item.protocol, &item.reply);
-    out.Array(reply.others.size() + (reply.found ? 1 : 0));
+    out.Array(reply.sibling_values.size() + (reply.found ? 1 : 0));
     if (reply.found) out.Bulk(reply.value);
-    for (const std::string& other : reply.others) out.Bulk(other);
+    for (const std::string& other : reply.sibling_values) out.Bulk(other);
     item.request.command = nullptr;  // the reply is known
   }
 
@@ -170,8 +170,9 @@ class LeaderlessRun final : public ClusterTask {
         text, "TRYAGAIN not executed: an earlier command got no response",
         &replies);
     GatewayStats& stats = gateway_->stats;
-    ++(text.starts_with("UNKNOWN") ? stats.unknown : stats.failed);
-    stats.failed += errors - 1;
+    ++(text.starts_with("UNKNOWN") ? stats.unknown_outcomes
+                                   : stats.failed_commands);
+    stats.failed_commands += errors - 1;
     Finish(replies);
   }
 
@@ -188,10 +189,10 @@ class LeaderlessRun final : public ClusterTask {
 
 std::string LeaderlessError(const Request& request, bool merges) {
   const Op& op = request.ops.front();
-  const bool plain =
-      op.when == Op::When::kAlways && !op.returns_old && !op.compares();
-  const bool deletes =
-      op.kind == Op::Kind::kDelete && !op.returns_old && !op.compares();
+  const bool plain = op.when == Op::When::kAlways && !op.returns_old &&
+                     !op.has_match_condition();
+  const bool deletes = op.kind == Op::Kind::kDelete && !op.returns_old &&
+                       !op.has_match_condition();
   const std::string name = absl::StrCat("'", request.command->name, "'");
   if (op.kind == Op::Kind::kAdd && plain && merges) return {};
   if (op.kind == Op::Kind::kGetExpiry) {
@@ -199,13 +200,13 @@ std::string LeaderlessError(const Request& request, bool merges) {
   }
   const bool puts =
       op.kind == Op::Kind::kPut ||
-      (op.kind == Op::Kind::kPutWithExpiry && op.end != Op::Expiry());
+      (op.kind == Op::Kind::kPutWithExpiry && op.expiry != Op::Expiry());
   if (!request.writes() || deletes) return {};
-  if (!puts || !plain || request.needs_absence()) {
+  if (!puts || !plain || request.requires_absent_keys()) {
     const bool set = request.command->id == resp::CommandId::kSet;
-    return NotSupported(op.compares() ? name + " with a comparison"
-                        : set         ? name + " with NX, XX, GET or KEEPTTL"
-                                      : name,
+    return NotSupported(op.has_match_condition() ? name + " with a comparison"
+                        : set ? name + " with NX, XX, GET or KEEPTTL"
+                              : name,
                         "cannot read and write a key atomically", "use ");
   }
   if (request.ops.size() == 1) return {};

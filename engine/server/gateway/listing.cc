@@ -40,7 +40,7 @@ std::string ReadCursor(Slice text, Cursors* cursors, Listing* listing) {
     return "ERR unknown cursor: it has expired, or is from another node or "
            "from before a restart; start again with 0";
   }
-  listing->from = *next;
+  listing->start_key = *next;
   return {};
 }
 
@@ -49,52 +49,56 @@ class ListingTask final : public ClusterTask {
   ListingTask(Gateway* gateway, const Caller& caller, Listing listing)
       : ClusterTask(gateway, caller), listing_(std::move(listing)) {
     const std::string prefix = PrefixOf(listing_.pattern);
-    next_ = std::max(listing_.from, prefix);
+    next_ = std::max(listing_.start_key, prefix);
     end_ = shard::RangeOfPrefix(prefix).end;
   }
 
-  ~ListingTask() override { gateway_->listed_bytes -= kept_; }
+  ~ListingTask() override { gateway_->keys_reply_bytes -= kept_; }
 
   void Read() {
-    const txn::MultiRead read{
-        .keys = {}, .begin = next_, .end = end_, .limit = listing_.count};
+    const txn::MultiRead read{.keys = {},
+                              .begin = next_,
+                              .end = end_,
+                              .limit = listing_.keys_per_step};
     Submit(client::ReadOperation({}, read, caller_.read_level));
   }
 
  private:
-  void OnOperation(client::Completion& completion) override {
+  void OnOperationDone(client::Completion& completion) override {
     if (abandoned()) return Finish({});
     if (completion.op_outcome != client::OpOutcome::kOk)
-      return RefuseFailed(completion);
+      return FinishWithFailure(completion);
     const absl::StatusOr<txn::MultiReadResult> result =
         client::ReadResultOf(completion);
     WR_CHECK(result.ok());
-    next_ = result->next;
+    next_ = result->next_key;
     // A step that met only deleted and expired keys tells the client nothing.
-    const bool empty = result->items.empty() && result->more;
+    const bool empty = result->items.empty() && result->has_more;
     if (empty && ++empty_steps_ < kMaxEmptySteps) return Read();
     std::string keys;
     resp::Writer out(caller_.protocol, &keys);
     Glob glob(listing_.pattern);
     for (const txn::ReadItem& item : result->items) {
-      const bool wanted = item.is_record ? listing_.records : listing_.strings;
+      const bool wanted = item.is_record ? listing_.includes_records
+                                         : listing_.includes_strings;
       if (!wanted || !glob.Matches(item.key)) continue;
       out.Bulk(item.key);
       ++found_;
     }
-    if (!listing_.all) {
+    if (!listing_.lists_all_keys) {
       return ReplyToScan(
-          result->more ? gateway_->cursors.Keep(caller_.lane_hint, result->next)
-                       : 0,
+          result->has_more
+              ? gateway_->cursors.Create(caller_.lane_hint, result->next_key)
+              : 0,
           keys);
     }
     Keep(std::move(keys));
-    const std::size_t most = gateway_->options.limits.listed_bytes;
-    if (gateway_->listed_bytes > most) {
+    const std::size_t most = gateway_->options.limits.keys_reply_bytes;
+    if (gateway_->keys_reply_bytes > most) {
       return Refuse(absl::StrCat("ERR the keys need more than ", most >> 20,
                                  " MiB: use SCAN"));
     }
-    if (result->more) return Read();
+    if (result->has_more) return Read();
     std::string head;
     resp::Writer(caller_.protocol, &head).Array(found_);
     parts_.front().insert(0, head);
@@ -114,7 +118,7 @@ class ListingTask final : public ClusterTask {
   void Keep(std::string keys) {
     if (keys.empty() && !parts_.empty()) return;
     kept_ += keys.size();
-    gateway_->listed_bytes += keys.size();
+    gateway_->keys_reply_bytes += keys.size();
     parts_.push_back(std::move(keys));
   }
 
@@ -124,7 +128,7 @@ class ListingTask final : public ClusterTask {
       const std::string part = std::move(parts_.front());
       parts_.pop_front();
       if (parts_.empty()) return Finish(part);
-      if (!DeliverPart(part)) return;
+      if (!DeliverPartialReplies(part)) return;
     }
   }
   void OnResume() override { Send(); }
@@ -135,7 +139,7 @@ class ListingTask final : public ClusterTask {
   std::size_t found_ = 0;
   int empty_steps_ = 0;
   std::deque<std::string> parts_;  // of the reply to KEYS
-  std::size_t kept_ = 0;           // our share of Gateway::listed_bytes
+  std::size_t kept_ = 0;           // our share of Gateway::keys_reply_bytes
 };
 
 }  // namespace
@@ -144,9 +148,9 @@ std::string ReadListing(const resp::Parser& arguments, Cursors* cursors,
                         Listing* listing) {
   if (absl::EqualsIgnoreCase(arguments[0], "KEYS")) {
     if (IsTooLong(arguments[1])) return kPatternTooLong;
-    listing->all = true;
+    listing->lists_all_keys = true;
     listing->pattern = std::string(arguments[1]);
-    listing->count = kKeysPerStep;
+    listing->keys_per_step = kKeysPerStep;
     return {};
   }
   for (std::size_t i = 2; i < arguments.size(); i += 2) {
@@ -156,13 +160,15 @@ std::string ReadListing(const resp::Parser& arguments, Cursors* cursors,
       if (IsTooLong(arguments[i + 1])) return kPatternTooLong;
       listing->pattern = std::string(arguments[i + 1]);
     } else if (word == "TYPE") {
-      listing->strings = absl::EqualsIgnoreCase(arguments[i + 1], "string");
-      listing->records = absl::EqualsIgnoreCase(arguments[i + 1], "hash");
+      listing->includes_strings =
+          absl::EqualsIgnoreCase(arguments[i + 1], "string");
+      listing->includes_records =
+          absl::EqualsIgnoreCase(arguments[i + 1], "hash");
     } else if (word == "COUNT") {
       const std::optional<std::int64_t> count = ParseInteger(arguments[i + 1]);
       if (!count) return "ERR value is not an integer or out of range";
       if (*count < 1) return "ERR syntax error";
-      listing->count =
+      listing->keys_per_step =
           std::uint32_t(std::min<std::int64_t>(*count, kMaxKeysPerStep));
     } else {
       return "ERR syntax error";

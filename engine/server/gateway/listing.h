@@ -16,13 +16,13 @@
 namespace wringer::gateway {
 
 struct Listing {
-  bool all = false;  // KEYS: continues to the end
+  bool lists_all_keys = false;  // KEYS: continues to the end
   // Which types of values are listed.
-  bool strings = true;
-  bool records = true;
-  std::string from;  // the first key that may be listed
+  bool includes_strings = true;
+  bool includes_records = true;
+  std::string start_key;  // the first key that may be listed
   std::string pattern = "*";
-  std::uint32_t count = 10;  // keys read in a step
+  std::uint32_t keys_per_step = 10;  // keys read in a step
 };
 
 // Reads the arguments of KEYS or SCAN. Returns the error for the client, or an

@@ -15,8 +15,8 @@
 namespace wringer::gateway {
 namespace {
 
+using query::Aggregate;
 using query::QueryResult;
-using query::Total;
 using query::Verb;
 
 class GroupTask;
@@ -44,7 +44,7 @@ class RequestSender final : public client::GroupAccess, private OperationSink {
 
  private:
   ~RequestSender() override = default;
-  void OnOperation(client::Completion& completion) override;
+  void OnOperationDone(client::Completion& completion) override;
 
   Gateway* const gateway_;
   const std::uint64_t lane_hint_;
@@ -82,11 +82,11 @@ void WriteRow(const query::Row& row, resp::Writer& out) {
   }
 }
 
-void WriteTotal(Verb verb, const Total& total, resp::Writer& out) {
+void WriteAggregate(Verb verb, const Aggregate& total, resp::Writer& out) {
   if (verb == Verb::kCount) return out.Integer(std::int64_t(total.count));
   if (verb == Verb::kSum) {
     // RESP2 has no numbers with decimals.
-    return total.sum.billionths() == 0 ? out.Integer(total.sum.whole())
+    return total.sum.billionths() == 0 ? out.Integer(total.sum.integer_part())
                                        : out.Bulk(query::ToText(total.sum));
   }
   total.count > 0 ? out.Bulk(total.extreme) : out.Null();
@@ -98,17 +98,17 @@ void WriteQueryResult(const QueryResult& answer, bool by, resp::Writer& out) {
     for (const std::string& line : answer.plan) out.Bulk(line);
   } else if (answer.verb == Verb::kScan) {
     out.Array(2);
-    answer.next ? out.Bulk(*answer.next) : out.Null();
+    answer.continue_after ? out.Bulk(*answer.continue_after) : out.Null();
     out.Array(answer.rows.size());
     for (const query::Row& row : answer.rows) WriteRow(row, out);
   } else if (!by) {
-    WriteTotal(answer.verb, answer.totals.front(), out);
+    WriteAggregate(answer.verb, answer.aggregates.front(), out);
   } else {
-    out.Array(answer.totals.size());
-    for (const Total& total : answer.totals) {
+    out.Array(answer.aggregates.size());
+    for (const Aggregate& total : answer.aggregates) {
       out.Array(2);
-      total.by ? out.Bulk(*total.by) : out.Null();
-      WriteTotal(answer.verb, total, out);
+      total.group_by_value ? out.Bulk(*total.group_by_value) : out.Null();
+      WriteAggregate(answer.verb, total, out);
     }
   }
 }
@@ -136,7 +136,7 @@ class QueryTask final : public GroupTask {
  public:
   QueryTask(Gateway* gateway, const Caller& caller, const query::Query& query)
       : GroupTask(gateway, caller),
-        by_(query.select.by.has_value()),
+        by_(query.select.group_by.has_value()),
         runner_(query,
                 {.level = caller.read_level,
                  .deadline = gateway->options.deadline,
@@ -147,7 +147,7 @@ class QueryTask final : public GroupTask {
     runner_.Start(
         gateway_->cluster->ReserveOpIds(1),
         [this](const absl::StatusOr<QueryResult>& answer, wire::ReadLevel) {
-          if (!answer.ok()) ++gateway_->stats.failed;
+          if (!answer.ok()) ++gateway_->stats.failed_commands;
           Finish(ReplyTo(answer, by_, protocol_));
         });
   }
@@ -195,7 +195,7 @@ class IndexTask final : public GroupTask {
   client::IndexRunner runner_;
 };
 
-void RequestSender::OnOperation(client::Completion& completion) {
+void RequestSender::OnOperationDone(client::Completion& completion) {
   --open_;
   if (task_ != nullptr) return task_->OnPart(completion);
   if (open_ == 0) delete this;
@@ -220,10 +220,10 @@ Task* StartQuery(Gateway* gateway, const Caller& caller, Slice text,
     *reply = ReplyTo(query.status(), false, caller.protocol);
     return nullptr;
   }
-  query::Run run(*query, gateway->cluster->Table(caller.lane_hint));
+  query::Execution run(*query, gateway->cluster->Table(caller.lane_hint));
   if (run.done()) {  // no group needs to be asked
-    *reply =
-        ReplyTo(run.Finish(), query->select.by.has_value(), caller.protocol);
+    *reply = ReplyTo(run.Finish(), query->select.group_by.has_value(),
+                     caller.protocol);
     return nullptr;
   }
   auto* const task = new QueryTask(gateway, caller, *query);

@@ -13,14 +13,14 @@ using resp::CommandId;
 using txn::OpResult;
 
 void ReplyStream::Write(std::string* out) {
-  if (run_->transaction && !begun_) {
+  if (run_->transaction && !exec_array_open_) {
     resp::Writer(protocol_, out).Array(run_->items.size());
-    begun_ = true;
+    exec_array_open_ = true;
   }
   std::size_t used = 0;
-  while (item_ < run_->items.size() &&
-         WriteItem(run_->items[item_], &used, out)) {
-    ++item_;
+  while (item_index_ < run_->items.size() &&
+         WriteItem(run_->items[item_index_], &used, out)) {
+    ++item_index_;
   }
   results_.erase(results_.begin(),
                  results_.begin() + static_cast<std::ptrdiff_t>(used));
@@ -29,10 +29,10 @@ void ReplyStream::Write(std::string* out) {
 bool ReplyStream::WriteItem(const CommandRun::Item& item, std::size_t* used,
                             std::string* out) {
   const std::size_t left = results_.size() - *used;
-  if (item.puts > 0) {
-    if (left < item.puts) return false;
-    for (std::size_t i = 0; i < item.puts; ++i) *out += "+OK\r\n";
-    *used += item.puts;
+  if (item.put_count > 0) {
+    if (left < item.put_count) return false;
+    for (std::size_t i = 0; i < item.put_count; ++i) *out += "+OK\r\n";
+    *used += item.put_count;
     return true;
   }
   if (item.request.command == nullptr) {
@@ -40,16 +40,17 @@ bool ReplyStream::WriteItem(const CommandRun::Item& item, std::size_t* used,
     return true;
   }
   resp::Writer writer(item.protocol, out);
-  const std::size_t count = skipped_ ? 0 : item.request.ops.size();
+  const std::size_t count = all_skipped_ ? 0 : item.request.ops.size();
   if (item.request.command->id == CommandId::kMget &&
       (left >= count || !whole_arrays_only_)) {
-    if (!std::exchange(open_, true)) writer.Array(count);
-    for (; delivered_ < count && *used < results_.size(); ++delivered_) {
+    if (!std::exchange(item_array_open_, true)) writer.Array(count);
+    for (; written_elements_ < count && *used < results_.size();
+         ++written_elements_) {
       WriteValue(results_[(*used)++], writer);
     }
-    if (delivered_ < count) return false;
-    delivered_ = 0;
-    open_ = false;
+    if (written_elements_ < count) return false;
+    written_elements_ = 0;
+    item_array_open_ = false;
     return true;
   }
   if (left < count) {
@@ -70,14 +71,14 @@ std::size_t ReplyStream::Fail(Slice first, Slice others, std::string* out) {
   whole_arrays_only_ = true;
   if (!run_->transaction) Write(out);
   std::size_t errors = 0;
-  for (; item_ < run_->items.size(); ++item_) {
-    const CommandRun::Item& item = run_->items[item_];
-    const bool known = item.request.command == nullptr && item.puts == 0;
+  for (; item_index_ < run_->items.size(); ++item_index_) {
+    const CommandRun::Item& item = run_->items[item_index_];
+    const bool known = item.request.command == nullptr && item.put_count == 0;
     if (known && !run_->transaction) {
       *out += item.reply;
       continue;
     }
-    for (std::size_t i = 0; i < std::max<std::size_t>(1, item.puts); ++i) {
+    for (std::size_t i = 0; i < std::max<std::size_t>(1, item.put_count); ++i) {
       resp::Writer(protocol_, out).Error(errors++ == 0 ? first : others);
     }
     if (run_->transaction) break;  // one error is the reply to all commands

@@ -22,12 +22,12 @@ class ReplyStream {
   // Takes the result of the next operation.
   void Add(txn::OpResult result) { results_.push_back(std::move(result)); }
   // Call if no operation was executed because MSETNX found an existing key.
-  void SkipAll() { skipped_ = true; }
+  void MarkAllSkipped() { all_skipped_ = true; }
 
   // Appends the replies that are complete, and the known part of the next one.
   void Write(std::string* out);
   // True if a reply was started but not finished.
-  bool mid_reply() const { return begun_ || open_; }
+  bool mid_reply() const { return exec_array_open_ || item_array_open_; }
   // Appends the complete replies. Then appends the error `first` for the next
   // command, and the error `others` for each later command whose reply is not
   // already known. A transaction gets only `first`. Returns the number of
@@ -43,12 +43,13 @@ class ReplyStream {
   const int protocol_;
   const env::Clock* const clock_;
   std::vector<txn::OpResult> results_;  // not yet used in a reply
-  std::size_t item_ = 0;                // index of the current item
-  std::size_t delivered_ = 0;           // written elements of the item's array
-  bool open_ = false;                   // the item's array header was written
+  std::size_t item_index_ = 0;          // index of the current item
+  std::size_t written_elements_ = 0;    // written elements of the item's array
+  bool item_array_open_ = false;        // the item's array header was written
   bool whole_arrays_only_ = false;      // start an array only if it is complete
-  bool begun_ = false;  // the head of a transaction's array was written
-  bool skipped_ = false;
+  // The head of a transaction's array was written.
+  bool exec_array_open_ = false;
+  bool all_skipped_ = false;
 };
 
 }  // namespace wringer::gateway

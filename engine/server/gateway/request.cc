@@ -27,9 +27,9 @@ using txn::OpResult;
 namespace {
 
 // Size of an operation's kind, id and condition, in a message and in the log.
-constexpr std::size_t kOpBytes = 24;
+constexpr std::size_t kOpOverheadBytes = 24;
 
-constexpr char kNotDecimal[] = "ERR value is not a valid float";
+constexpr char kNotFloatError[] = "ERR value is not a valid float";
 
 // Returns the comparison for IFEQ, IFNE, IFDEQ or IFDNE; else kAny.
 Op::Match::Kind MatchOf(Slice word) {
@@ -74,7 +74,8 @@ std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
                            std::int64_t now, Op* op) {
   for (std::size_t i = 3; i < arguments.size(); ++i) {
     const std::string word = absl::AsciiStrToUpper(arguments[i]);
-    const bool free = op->when == Op::When::kAlways && !op->compares();
+    const bool free =
+        op->when == Op::When::kAlways && !op->has_match_condition();
     const bool has_expiry = op->kind == Op::Kind::kPutWithExpiry;
     const Op::Match::Kind match = MatchOf(word);
     if (word == "NX" && free) {
@@ -102,8 +103,8 @@ std::string ReadSetOptions(const CommandInfo& command, const Parser& arguments,
   return {};
 }
 
-std::string ReadNumber(const CommandInfo& command, const Parser& arguments,
-                       Op* op) {
+std::string ReadIncrement(const CommandInfo& command, const Parser& arguments,
+                          Op* op) {
   const bool down =
       command.id == CommandId::kDecr || command.id == CommandId::kDecrby;
   std::optional<std::int64_t> by = 1;
@@ -132,7 +133,7 @@ std::string ReadFields(const CommandInfo& command, const Parser& arguments,
   return {};
 }
 
-std::string ReadFieldNumber(const Parser& arguments, Op* op) {
+std::string ReadFieldIncrement(const Parser& arguments, Op* op) {
   const std::optional<std::int64_t> by = ParseInteger(arguments[3]);
   if (!by) return kNotInteger;
   op->number = *by;
@@ -154,7 +155,7 @@ std::string ReadUpdate(const CommandInfo& command, const Parser& arguments,
     if (txn::SumOfDecimals("0", op->value)) return {};
     return absl::StrContains(absl::AsciiStrToLower(op->value), "inf")
                ? "ERR increment would produce NaN or Infinity"
-               : kNotDecimal;
+               : kNotFloatError;
   }
   op->kind = Op::Kind::kPutPart;
   op->value = std::string(arguments[3]);
@@ -205,7 +206,7 @@ std::string ReadOp(const CommandInfo& command, const Parser& arguments,
       return ReadFields(command, arguments, op);
     case CommandId::kHincrby:
       op->kind = Op::Kind::kAddField;
-      return ReadFieldNumber(arguments, op);
+      return ReadFieldIncrement(arguments, op);
     case CommandId::kExists:
     case CommandId::kStrlen:
     case CommandId::kTouch:
@@ -238,7 +239,7 @@ std::string ReadOp(const CommandInfo& command, const Parser& arguments,
       return {};
     default:
       op->kind = Op::Kind::kAdd;
-      return ReadNumber(command, arguments, op);
+      return ReadIncrement(command, arguments, op);
   }
 }
 
@@ -270,14 +271,14 @@ bool HasWrongType(CommandId id, const OpResult& result) {
 }
 
 // Returns the error if the operation was not executed, else an empty string.
-Slice Refusal(const Request& request, OpResult::Status status) {
+Slice RefusalError(const Request& request, OpResult::Status status) {
   switch (status) {
     case OpResult::Status::kDone:
       return {};
     case OpResult::Status::kNotANumber:
       return request.command->id == CommandId::kHincrby
                  ? "ERR hash value is not an integer"
-             : request.command->id == CommandId::kIncrbyfloat ? kNotDecimal
+             : request.command->id == CommandId::kIncrbyfloat ? kNotFloatError
                                                               : kNotInteger;
     case OpResult::Status::kOverflow:
       return "ERR increment or decrement would overflow";
@@ -294,7 +295,7 @@ Slice Refusal(const Request& request, OpResult::Status status) {
       if (!request.ops.front().fields.empty()) {
         return "ERR a hash has at most 1000 fields, and 1 MiB in all";
       }
-      return kReturnsTooMuch;
+      return kReplyTooLargeError;
   }
   return {};
 }
@@ -380,7 +381,7 @@ void WriteRecord(const Request& request, Slice record, resp::Writer& out) {
 }
 
 // For GETRANGE. Both indexes are inclusive; negative ones count from the end.
-Slice PartOf(Slice value, const std::vector<std::string>& range) {
+Slice SubstringInRange(Slice value, const std::vector<std::string>& range) {
   const auto size = std::int64_t(value.size());
   std::int64_t first = *ParseInteger(range[0]);
   std::int64_t last = *ParseInteger(range[1]);
@@ -429,8 +430,8 @@ Slice TypeOf(const OpResult& result) {
   return !result.found ? "none" : result.is_record ? "hash" : "string";
 }
 
-bool Changed(const Op& op, const OpResult& result) {
-  if (op.compares()) return result.number == 1;
+bool ConditionHeld(const Op& op, const OpResult& result) {
+  if (op.has_match_condition()) return result.number == 1;
   return op.when == Op::When::kAlways ||
          result.found == (op.when == Op::When::kPresent);
 }
@@ -458,7 +459,7 @@ void WriteResult(const Request& request, absl::Span<const OpResult> results,
       break;
     case CommandId::kGetrange:
     case CommandId::kSubstr:
-      out.Bulk(PartOf(first.value, request.fields));
+      out.Bulk(SubstringInRange(first.value, request.fields));
       break;
     case CommandId::kIncrbyfloat:
       out.Bulk(first.value);
@@ -475,12 +476,12 @@ void WriteResult(const Request& request, absl::Span<const OpResult> results,
       out.Simple("OK");
       break;
     case CommandId::kSet:
-      Changed(op, first) ? out.Simple("OK") : out.Null();
+      ConditionHeld(op, first) ? out.Simple("OK") : out.Null();
       break;
     case CommandId::kDelex:
     case CommandId::kDelifeq:
     case CommandId::kSetnx:
-      out.Integer(Changed(op, first) ? 1 : 0);
+      out.Integer(ConditionHeld(op, first) ? 1 : 0);
       break;
     case CommandId::kRenamenx:
       out.Integer(1);
@@ -519,7 +520,7 @@ std::string CheckSizes(const CommandInfo& command, const Parser& arguments,
       return absl::StrCat("ERR ", key ? "key" : "value", " of ", size,
                           " bytes: at most ", most);
     }
-    request->bytes += size + kOpBytes;
+    request->bytes += size + kOpOverheadBytes;
   }
   // Only writes have a limit on their total size. A large read is split into
   // steps: see run.cc.
@@ -574,7 +575,7 @@ std::string ReadRequest(const CommandInfo& command, const Parser& arguments,
 
 void WriteValue(const OpResult& result, resp::Writer& out) {
   if (result.status == OpResult::Status::kTooLong) {
-    return out.Error(kReturnsTooMuch);
+    return out.Error(kReplyTooLargeError);
   }
   const bool is_string = result.found && !result.is_record;
   is_string ? out.Bulk(result.value) : out.Null();
@@ -586,7 +587,7 @@ void WriteReply(const Request& request, absl::Span<const OpResult> results,
   if (id == CommandId::kMsetnx) return out.Integer(results.empty() ? 0 : 1);
   WR_CHECK(results.size() == request.ops.size());
   for (const OpResult& result : results) {
-    const Slice refusal = Refusal(request, result.status);
+    const Slice refusal = RefusalError(request, result.status);
     if (!refusal.empty()) return out.Error(refusal);
   }
   const Op& op = request.ops.front();

@@ -28,7 +28,7 @@ namespace wringer::gateway {
 // value of one request.
 inline constexpr std::size_t kMaxBatchBytes = 4 << 20;
 
-inline constexpr char kReturnsTooMuch[] =
+inline constexpr char kReplyTooLargeError[] =
     "ERR not executed: a transaction that writes returns at most 1 MiB of "
     "values";
 inline constexpr char kWrongType[] =
@@ -41,7 +41,7 @@ struct RequestLimits {
   // a batch is one message and one log entry.
   std::size_t command_bytes = 3 << 20;
   // Limit for the KEYS replies that a node buffers, for all clients together.
-  std::size_t listed_bytes = 128 << 20;
+  std::size_t keys_reply_bytes = 128 << 20;
 };
 
 // SETRANGE, INCRBYFLOAT and HSETNX. Inside MULTI they are operations of log
@@ -71,7 +71,9 @@ struct Request {
            IsRename(command->id);
   }
   // True if the operations are executed only if none of their keys exists.
-  bool needs_absence() const { return command->id == resp::CommandId::kMsetnx; }
+  bool requires_absent_keys() const {
+    return command->id == resp::CommandId::kMsetnx;
+  }
 };
 
 // These two return the error for the client, or an empty string. REQUIRES:
@@ -90,8 +92,8 @@ std::string ReadRequest(const resp::CommandInfo& command,
 // Writes one element of the reply to MGET.
 void WriteValue(const txn::OpResult& result, resp::Writer& out);
 // `results` has one result for each operation. It is empty if the request
-// needs_absence() and one of its keys exists. `clock` is read only for TTL and
-// its variants.
+// requires_absent_keys() and one of its keys exists. `clock` is read only for
+// TTL and its variants.
 void WriteReply(const Request& request, absl::Span<const txn::OpResult> results,
                 const env::Clock& clock, resp::Writer& out);
 

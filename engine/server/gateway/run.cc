@@ -22,45 +22,45 @@ using wire::OpKind;
 
 bool CommandRun::CanAdd(resp::Access access, bool alone) const {
   if (items.empty()) return true;
-  if (complete || commands >= kMaxItems || bytes >= kMaxBytes) {
+  if (sealed || commands >= kMaxItems || bytes >= kMaxBytes) {
     return false;
   }
   if (access == resp::Access::kConnection) return true;
-  return !alone && writes == (access == resp::Access::kWrite);
+  return !alone && has_writes == (access == resp::Access::kWrite);
 }
 
 void CommandRun::Add(int protocol, Request request) {
   ++commands;
   ops += request.ops.size();
   bytes += request.bytes;
-  writes |= request.writes();
-  reads_first |=
-      IsRename(request.command->id) || (transaction && request.needs_absence());
+  has_writes |= request.writes();
+  needs_read_phase |= IsRename(request.command->id) ||
+                      (transaction && request.requires_absent_keys());
   // A write that returns a value is the last command of this `CommandRun`
   // (run.h), because that one value may reach the batch's limit for returned
-  // bytes. (MULTI ignores `complete`.)
+  // bytes. (MULTI ignores `sealed`.)
   const bool returns_old =
       request.writes() && (request.ops.front().returns_old ||
                            request.ops.front().kind == Op::Kind::kGet);
-  complete |= request.needs_absence() || returns_old;
+  sealed |= request.requires_absent_keys() || returns_old;
   // A batch that writes more than txn::kMaxWrittenBytes is refused as a whole.
   // A short command such as APPEND may write a value of the maximum size, so
   // end the run before such commands can reach that limit.
   for (const Op& op : request.ops) {
-    rewrites += op.kind != Op::Kind::kPut && op.kind != Op::Kind::kDelete &&
-                !txn::OnlyReads(op);
+    rewriting_ops += op.kind != Op::Kind::kPut &&
+                     op.kind != Op::Kind::kDelete && !txn::OnlyReads(op);
   }
-  complete |= rewrites >= txn::kMaxWrittenBytes / txn::kMaxValueBytes - 8;
+  sealed |= rewriting_ops >= txn::kMaxWrittenBytes / txn::kMaxValueBytes - 8;
   items.push_back(
       {.protocol = protocol, .request = std::move(request), .reply = {}});
 }
 
 void CommandRun::AddPut(OpId op, Slice key, Slice value) {
-  if (items.back().puts == 0) {
+  if (items.back().put_count == 0) {
     items.push_back({.protocol = 2, .request = {}, .reply = {}});
   }
-  ++items.back().puts;
-  txn::AppendBlindPut(op, key, value, &items.back().encoded);
+  ++items.back().put_count;
+  txn::AppendBlindPut(op, key, value, &items.back().encoded_puts);
   ++commands;
   ++ops;
   constexpr std::size_t kPutBytes = 24;  // kind, number and lengths
@@ -111,10 +111,10 @@ void ClusterTask::Refuse(Slice error) {
   Finish(reply);
 }
 
-void ClusterTask::RefuseFailed(const Completion& completion) {
+void ClusterTask::FinishWithFailure(const Completion& completion) {
   GatewayStats& stats = gateway_->stats;
-  ++(completion.op_outcome == OpOutcome::kUnknown ? stats.unknown
-                                                  : stats.failed);
+  ++(completion.op_outcome == OpOutcome::kUnknown ? stats.unknown_outcomes
+                                                  : stats.failed_commands);
   Refuse(FailureText(*gateway_, completion));
 }
 
@@ -133,11 +133,11 @@ class RunTask final : public ClusterTask {
         replies_(&run_, caller.protocol, gateway->env->clock) {}
 
   void Start() {
-    if (!run_.writes && run_.watched.empty()) return Read();
+    if (!run_.has_writes && run_.watch_conditions.empty()) return Read();
     if (run_.ops == 0) return Write();
     const Op& first = FirstOp();
     // A plain put needs no batch around it, so even the longest value fits.
-    const bool plain = run_.ops == 1 && run_.watched.empty() &&
+    const bool plain = run_.ops == 1 && run_.watch_conditions.empty() &&
                        first.is_plain_put() && !needs_absence();
     plain ? Put(first) : Write();
   }
@@ -152,7 +152,8 @@ class RunTask final : public ClusterTask {
 
   bool needs_absence() const {
     for (const CommandRun::Item& item : run_.items) {
-      if (item.request.command != nullptr && item.request.needs_absence()) {
+      if (item.request.command != nullptr &&
+          item.request.requires_absent_keys()) {
         return true;
       }
     }
@@ -180,10 +181,10 @@ class RunTask final : public ClusterTask {
     operation.value.reserve(run_.bytes);
     txn::BeginBatch(Expects(), run_.ops, &operation.value);
     for (CommandRun::Item& item : run_.items) {
-      operation.value += item.encoded;
+      operation.value += item.encoded_puts;
       for (Op& op : item.request.ops) {
         op.op = gateway_->cluster->ReserveOpIds(1);
-        op.blind = op.is_plain_put();
+        op.is_blind_write = op.is_plain_put();
         if (txn::NeedsTime(op)) operation.time = 0;
         txn::AppendOp(op, &operation.value);
       }
@@ -192,7 +193,7 @@ class RunTask final : public ClusterTask {
   }
 
   std::vector<txn::Expect> Expects() const {
-    std::vector<txn::Expect> expects = run_.watched;
+    std::vector<txn::Expect> expects = run_.watch_conditions;
     if (!needs_absence()) return expects;
     for (const CommandRun::Item& item : run_.items) {
       for (const Op& op : item.request.ops) {
@@ -243,7 +244,8 @@ class RunTask final : public ClusterTask {
 
   void AddRead(bool found, bool is_record, std::string value,
                std::int64_t expires = 0) {
-    if (!run_.writes) ++(found ? gateway_->stats.hits : gateway_->stats.misses);
+    if (!run_.has_writes)
+      ++(found ? gateway_->stats.hits : gateway_->stats.misses);
     OpResult result;
     result.found = found;
     result.is_record = is_record;
@@ -255,7 +257,7 @@ class RunTask final : public ClusterTask {
     ++done_;
   }
 
-  void OnOperation(Completion& completion) override {
+  void OnOperationDone(Completion& completion) override {
     // The client has closed the connection.
     if (abandoned()) return Finish({});
     if (completion.op_outcome != OpOutcome::kOk) return Fail(completion);
@@ -266,10 +268,10 @@ class RunTask final : public ClusterTask {
       absl::StatusOr<txn::BatchResult> result =
           client::BatchResultOf(completion);
       WR_CHECK(result.ok());
-      if (run_.transaction && result->failed.has_value()) {
+      if (run_.transaction && result->failed_expect_index.has_value()) {
         return Finish(caller_.protocol == 2 ? "*-1\r\n" : "_\r\n");
       }
-      if (result->results.empty()) replies_.SkipAll();
+      if (result->results.empty()) replies_.MarkAllSkipped();
       for (OpResult& one : result->results) replies_.Add(std::move(one));
     } else {
       absl::StatusOr<txn::MultiReadResult> result =
@@ -278,12 +280,12 @@ class RunTask final : public ClusterTask {
       WR_CHECK(!result->items.empty());
       for (txn::ReadItem& item : result->items) {
         AddRead(item.found, item.is_record, std::move(item.value),
-                item.expires);
+                item.expires_at_ms);
       }
       if (done_ < run_.ops) {
         std::string part;
         replies_.Write(&part);
-        if (DeliverPart(part)) Read();
+        if (DeliverPartialReplies(part)) Read();
         return;
       }
     }
@@ -300,8 +302,9 @@ class RunTask final : public ClusterTask {
     const std::string text = FailureText(*gateway_, completion);
     std::string replies;
     const std::size_t errors = replies_.Fail(text, text, &replies);
-    (completion.op_outcome == OpOutcome::kUnknown ? stats.unknown
-                                                  : stats.failed) += errors;
+    (completion.op_outcome == OpOutcome::kUnknown ? stats.unknown_outcomes
+                                                  : stats.failed_commands) +=
+        errors;
     Finish(replies);
   }
 
@@ -325,9 +328,9 @@ class OneKeyTask final : public ClusterTask {
   }
 
  private:
-  void OnOperation(client::Completion& done) override {
+  void OnOperationDone(client::Completion& done) override {
     if (abandoned()) return Finish({});
-    if (done.op_outcome != OpOutcome::kOk) return RefuseFailed(done);
+    if (done.op_outcome != OpOutcome::kOk) return FinishWithFailure(done);
     if (!reads_) return Finish("+OK\r\n");
     ++(done.reply.found ? gateway_->stats.hits : gateway_->stats.misses);
     std::string reply;
@@ -340,8 +343,8 @@ class OneKeyTask final : public ClusterTask {
   bool reads_ = false;
 };
 
-Task* StartOne(Gateway* gateway, const Caller& caller, wire::OpKind kind,
-               Slice key, Slice value) {
+Task* StartSingleKeyTask(Gateway* gateway, const Caller& caller,
+                         wire::OpKind kind, Slice key, Slice value) {
   client::Operation operation;
   operation.kind = kind;
   operation.key.assign(key.data(), key.size());
@@ -359,11 +362,11 @@ void WriteGetReply(const LocalValue& got, resp::Writer& out) {
 }
 
 Task* StartGet(Gateway* gateway, const Caller& caller, Slice key) {
-  return StartOne(gateway, caller, wire::OpKind::kGet, key, Slice());
+  return StartSingleKeyTask(gateway, caller, wire::OpKind::kGet, key, Slice());
 }
 
 Task* StartSet(Gateway* gateway, const Caller& caller, Slice key, Slice value) {
-  return StartOne(gateway, caller, wire::OpKind::kPut, key, value);
+  return StartSingleKeyTask(gateway, caller, wire::OpKind::kPut, key, value);
 }
 
 Task* StartRun(Gateway* gateway, const Caller& caller, CommandRun run) {

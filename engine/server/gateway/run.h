@@ -38,11 +38,11 @@ struct CommandRun {
     int protocol = 2;
     Request request;  // if its command is null, `reply` is already known
     std::string reply;
-    // If `puts` > 0, this item is that many SETs without options, in `encoded`,
-    // and `request` is unused. Pipelined SETs are the most common load, so this
-    // avoids one object per command.
-    std::size_t puts = 0;
-    std::string encoded{};
+    // If `put_count` > 0, this item is that many SETs without options, in
+    // `encoded_puts`, and `request` is unused. Pipelined SETs are the most
+    // common load, so this avoids one object per command.
+    std::size_t put_count = 0;
+    std::string encoded_puts{};
   };
 
   // True if a command with this `access` may join the run. kConnection stands
@@ -51,25 +51,25 @@ struct CommandRun {
   // other commands too.
   bool CanAdd(resp::Access access, bool alone) const;
   void Add(int protocol, Request request);
-  // Adds a SET without options. REQUIRES: `writes` is true.
+  // Adds a SET without options. REQUIRES: `has_writes` is true.
   void AddPut(OpId op, Slice key, Slice value);
   void AddReply(std::string reply);
   bool empty() const { return items.empty(); }
 
   std::vector<Item> items;
   // Conditions from WATCH: the transaction executes only if all of them hold.
-  std::vector<txn::Expect> watched{};
+  std::vector<txn::Expect> watch_conditions{};
   std::size_t commands = 0;
   std::size_t ops = 0;
   std::size_t bytes = 0;
-  std::size_t rewrites = 0;  // operations like APPEND that rewrite a value
-  bool writes = false;
-  bool reads_first = false;  // execute it with StartPlannedRun
-  bool complete = false;     // takes no more commands
-  bool transaction = false;  // MULTI: all replies form one array
+  std::size_t rewriting_ops = 0;  // operations like APPEND that rewrite a value
+  bool has_writes = false;
+  bool needs_read_phase = false;  // execute it with StartPlannedRun
+  bool sealed = false;            // takes no more commands
+  bool transaction = false;       // MULTI: all replies form one array
 
   // About how many bytes of memory the run holds.
-  std::size_t memory() const {
+  std::size_t memory_bytes() const {
     return bytes + ops * sizeof(txn::Op) + items.size() * sizeof(Item);
   }
 };
@@ -103,7 +103,7 @@ class ClusterTask : public Task, protected OperationSink {
   // Ends the task with an error reply.
   void Refuse(Slice error);
   // Counts an operation that got no result, and ends the task with its error.
-  void RefuseFailed(const client::Completion& completion);
+  void FinishWithFailure(const client::Completion& completion);
 
   Gateway* const gateway_;
   const Caller caller_;

@@ -18,20 +18,20 @@ namespace wringer::gateway {
 
 struct SlowCommand {
   std::uint64_t id = 0;
-  Nanos at = 0;                      // when it ended, since 1970
-  Nanos took = 0;                    // from its start to its reply
+  Nanos ended_at = 0;                // when it ended, since 1970
+  Nanos duration = 0;                // from its start to its reply
   std::vector<std::string> words{};  // shortened
-  std::string client{};              // its address
-  std::string name{};                // CLIENT SETNAME
+  std::string client_address{};      // its address
+  std::string client_name{};         // CLIENT SETNAME
 };
 
 class SlowLog {
  public:
   static constexpr std::size_t kMaxWords = 32;
-  static constexpr std::size_t kMaxBytes = 128;  // per word
+  static constexpr std::size_t kMaxBytesPerWord = 128;  // per word
 
-  bool on() const { return threshold_ >= 0; }
-  bool Wants(Nanos took) const { return on() && took >= threshold_; }
+  bool enabled() const { return threshold_ >= 0; }
+  bool ShouldLog(Nanos took) const { return enabled() && took >= threshold_; }
   void Add(SlowCommand command) {
     command.id = next_++;
     entries_.push_front(std::move(command));

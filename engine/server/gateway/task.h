@@ -21,7 +21,7 @@ class TaskOwner {
   virtual void OnTaskDone(const std::string& replies) = 0;
   // Delivers a part of the replies; more parts follow. Returns false if the
   // client must read first; the owner then calls Task::Resume later.
-  virtual bool OnTaskPart(const std::string& replies) = 0;
+  virtual bool OnPartialReplies(const std::string& replies) = 0;
   // The task has ended in the middle of a reply, so the connection must be
   // closed.
   virtual void OnReplyTruncated() = 0;
@@ -44,12 +44,12 @@ class Task {
   // Detaches the owner, which is never called again. May delete the task.
   void Abandon() {
     owner_ = nullptr;
-    if (waits_) delete this;
+    if (paused_) delete this;
   }
   // Call when the client has read its replies. Does nothing unless the task is
   // waiting for that.
   void Resume() {
-    if (std::exchange(waits_, false)) OnResume();
+    if (std::exchange(paused_, false)) OnResume();
   }
 
  protected:
@@ -60,9 +60,9 @@ class Task {
   // Gives a part of the replies to the owner. Returns false if the task must
   // wait until the client has read them; then OnResume is called later.
   // REQUIRES: not abandoned.
-  bool DeliverPart(const std::string& replies) {
-    waits_ = !owner_->OnTaskPart(replies);
-    return !waits_;
+  bool DeliverPartialReplies(const std::string& replies) {
+    paused_ = !owner_->OnPartialReplies(replies);
+    return !paused_;
   }
   virtual void OnResume() {}
   // Deletes the task, and tells the owner to close the connection.
@@ -81,7 +81,7 @@ class Task {
 
  private:
   TaskOwner* owner_;
-  bool waits_ = false;
+  bool paused_ = false;
 };
 
 }  // namespace wringer::gateway

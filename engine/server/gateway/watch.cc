@@ -26,14 +26,14 @@ class WatchTask final : public ClusterTask {
   }
 
  private:
-  void OnOperation(client::Completion& completion) override {
+  void OnOperationDone(client::Completion& completion) override {
     if (completion.op_outcome != client::OpOutcome::kOk) {
       // Many clients ignore an error of WATCH. So store a tag that no version
       // has, which makes EXEC fail.
       for (; next_ < keys_.size(); ++next_) {
         watched_->try_emplace(keys_[next_], OpId{~std::uint64_t{0}});
       }
-      return RefuseFailed(completion);
+      return FinishWithFailure(completion);
     }
     const absl::StatusOr<txn::MultiReadResult> result =
         client::ReadResultOf(completion);

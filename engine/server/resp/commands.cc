@@ -69,7 +69,9 @@ constexpr std::array kUnsupported = {
         "it is not implemented yet"},
 };
 
-bool ByName(const CommandInfo& info, Slice name) { return info.name < name; }
+bool NameLessThan(const CommandInfo& info, Slice name) {
+  return info.name < name;
+}
 
 }  // namespace
 
@@ -82,8 +84,8 @@ const CommandInfo* FindCommand(Slice name) {
     return absl::ascii_tolower(static_cast<unsigned char>(c));
   });
   const Slice wanted(lower.data(), name.size());
-  const auto found =
-      std::lower_bound(kCommands.begin(), kCommands.end(), wanted, ByName);
+  const auto found = std::lower_bound(kCommands.begin(), kCommands.end(),
+                                      wanted, NameLessThan);
   return found != kCommands.end() && found->name == wanted ? &*found : nullptr;
 }
 

@@ -18,7 +18,7 @@ enum class CommandId : std::uint8_t {
 #undef WR_COMMAND
 };
 
-inline constexpr std::size_t kCommandIds = 0
+inline constexpr std::size_t kCommandCount = 0
 #define WR_COMMAND(...) +1
 #include "engine/server/resp/commands.def"
 #undef WR_COMMAND

@@ -72,25 +72,26 @@ bool TakeQuoted(Slice line, char quote, std::size_t* at, std::string* out) {
 }  // namespace
 
 void Parser::Feed(Slice bytes) {
-  if (at_ > buffer_.size() / 2) {
-    buffer_.erase(0, at_);
-    scan_ -= std::exchange(at_, 0);
+  if (command_start_ > buffer_.size() / 2) {
+    buffer_.erase(0, command_start_);
+    parse_offset_ -= std::exchange(command_start_, 0);
   }
   buffer_.append(bytes.data(), bytes.size());
 }
 
 Slice Parser::operator[](std::size_t i) const {
   const Span& span = arguments_[i];
-  const Slice all = inline_ ? Slice(words_) : Slice(buffer_).substr(at_);
+  const Slice all =
+      inline_ ? Slice(inline_words_) : Slice(buffer_).substr(command_start_);
   return all.substr(span.begin, span.size);
 }
 
 void Parser::DiscardCommand() {
-  at_ = scan_;
-  complete_ = false;
-  left_ = -1;
-  bulk_ = -1;
-  bytes_ = 0;
+  command_start_ = parse_offset_;
+  command_returned_ = false;
+  remaining_arguments_ = -1;
+  bulk_length_ = -1;
+  total_argument_bytes_ = 0;
   skip_reason_.clear();
   inline_ = false;
   arguments_.clear();
@@ -104,45 +105,47 @@ Parser::Result Parser::Fail(Slice what) {
   return Result::kError;
 }
 
-bool Parser::Skip(std::string why) {
-  if (!limits_.skips) return false;
+bool Parser::TrySkipCommand(std::string why) {
+  if (!limits_.skip_oversized) return false;
   if (skip_reason_.empty()) skip_reason_ = std::move(why);
   std::vector<Span>().swap(arguments_);
   return true;
 }
 
-bool Parser::TakeCount(std::size_t count) {
+bool Parser::AcceptArgumentCount(std::size_t count) {
   return count <= limits_.arguments ||
-         Skip(absl::StrCat("command of ", count, " arguments: at most ",
-                           limits_.arguments));
+         TrySkipCommand(absl::StrCat(
+             "command of ", count, " arguments: at most ", limits_.arguments));
 }
 
 Parser::Result Parser::Next() {
   if (!error_.empty()) return Result::kError;
-  if (complete_) DiscardCommand();
+  if (command_returned_) DiscardCommand();
   Result result = Result::kCommand;
-  while (result == Result::kCommand && left_ < 0 && !inline_) {
+  while (result == Result::kCommand && remaining_arguments_ < 0 && !inline_) {
     result = ParseHeader();  // skips empty commands
   }
-  while (result == Result::kCommand && (left_ > 0 || skip_ > 0)) {
+  while (result == Result::kCommand &&
+         (remaining_arguments_ > 0 || bytes_to_skip_ > 0)) {
     result = ParseArgument();
   }
-  // The server counts only buffered(), and the client may never send again.
+  // The server counts only buffered_bytes(), and the client may never send
+  // again.
   if (buffer_.capacity() > kMaxRetainedBytes &&
-      buffered() < buffer_.capacity() / 4) {
-    buffer_.substr(at_).swap(buffer_);
-    scan_ -= std::exchange(at_, 0);
+      buffered_bytes() < buffer_.capacity() / 4) {
+    buffer_.substr(command_start_).swap(buffer_);
+    parse_offset_ -= std::exchange(command_start_, 0);
   }
   if (result != Result::kCommand) return result;
-  complete_ = true;
+  command_returned_ = true;
   return skip_reason_.empty() ? Result::kCommand : Result::kTooLarge;
 }
 
 bool Parser::TakeLine(Slice* line) {
-  const std::size_t end = buffer_.find('\r', scan_);
+  const std::size_t end = buffer_.find('\r', parse_offset_);
   if (end == std::string::npos || end + 1 >= buffer_.size()) return false;
-  *line = Slice(buffer_).substr(scan_, end - scan_);
-  scan_ = end + 2;
+  *line = Slice(buffer_).substr(parse_offset_, end - parse_offset_);
+  parse_offset_ = end + 2;
   return true;
 }
 
@@ -150,122 +153,127 @@ bool Parser::TakeLine(Slice* line) {
 // command (a plain line such as "GET a"). kCommand means only that the caller
 // may go on.
 Parser::Result Parser::ParseHeader() {
-  if (scan_ == buffer_.size()) return Result::kMore;
-  if (buffer_[scan_] != '*') return ParseInline();
+  if (parse_offset_ == buffer_.size()) return Result::kIncomplete;
+  if (buffer_[parse_offset_] != '*') return ParseInline();
   Slice line;
   if (!TakeLine(&line)) {
-    return buffer_.size() - scan_ > limits_.line_bytes
+    return buffer_.size() - parse_offset_ > limits_.line_bytes
                ? Fail("too big mbulk count string")
-               : Result::kMore;
+               : Result::kIncomplete;
   }
   const std::optional<std::int64_t> count = ParseInteger(line.substr(1));
   if (!count || *count > kMaxArguments ||
-      (*count > 0 && !TakeCount(std::size_t(*count)))) {
+      (*count > 0 && !AcceptArgumentCount(std::size_t(*count)))) {
     return Fail("invalid multibulk length");
   }
   if (*count <= 0) {
     DiscardCommand();
   } else {
-    left_ = *count;
+    remaining_arguments_ = *count;
   }
   return Result::kCommand;
 }
 
 // Reads "$3\r\n", the line before an argument.
-Parser::Result Parser::ParseSize() {
+Parser::Result Parser::ParseBulkLength() {
   Slice line;
-  if (scan_ < buffer_.size() && buffer_[scan_] != '$') {
+  if (parse_offset_ < buffer_.size() && buffer_[parse_offset_] != '$') {
     return Fail(absl::StrCat("expected '$', got '",
-                             Slice(buffer_).substr(scan_, 1), "'"));
+                             Slice(buffer_).substr(parse_offset_, 1), "'"));
   }
   if (!TakeLine(&line)) {
-    return buffer_.size() - scan_ > limits_.line_bytes
+    return buffer_.size() - parse_offset_ > limits_.line_bytes
                ? Fail("too big bulk count string")
-               : Result::kMore;
+               : Result::kIncomplete;
   }
   const std::optional<std::int64_t> size = ParseInteger(line.substr(1));
   if (!size || *size < 0 || *size > kMaxArgumentBytes) {
     return Fail("invalid bulk length");
   }
   if (*size > std::int64_t(limits_.argument_bytes) &&
-      !Skip(absl::StrCat("value of ", *size, " bytes: at most ",
-                         limits_.argument_bytes))) {
+      !TrySkipCommand(absl::StrCat("value of ", *size, " bytes: at most ",
+                                   limits_.argument_bytes))) {
     return Fail("invalid bulk length");
   }
-  bulk_ = *size;
-  bytes_ += std::size_t(*size);
-  if (bytes_ > limits_.command_bytes &&
-      !Skip(absl::StrCat("command too large: at most ", limits_.command_bytes,
-                         " bytes"))) {
+  bulk_length_ = *size;
+  total_argument_bytes_ += std::size_t(*size);
+  if (total_argument_bytes_ > limits_.command_bytes &&
+      !TrySkipCommand(absl::StrCat("command too large: at most ",
+                                   limits_.command_bytes, " bytes"))) {
     return Fail("too big request");
   }
   return Result::kCommand;
 }
 
 Parser::Result Parser::ParseArgument() {
-  if (skip_ > 0) {
-    const std::size_t some = std::min(skip_, buffer_.size() - scan_);
-    skip_ -= some;
-    scan_ += some;
-    at_ = scan_;  // Feed may drop the bytes
-    return skip_ == 0 ? Result::kCommand : Result::kMore;
+  if (bytes_to_skip_ > 0) {
+    const std::size_t some =
+        std::min(bytes_to_skip_, buffer_.size() - parse_offset_);
+    bytes_to_skip_ -= some;
+    parse_offset_ += some;
+    command_start_ = parse_offset_;  // Feed may drop the bytes
+    return bytes_to_skip_ == 0 ? Result::kCommand : Result::kIncomplete;
   }
-  if (bulk_ < 0) {
-    const Result result = ParseSize();
+  if (bulk_length_ < 0) {
+    const Result result = ParseBulkLength();
     if (result != Result::kCommand) return result;
   }
-  const std::size_t size = std::size_t(bulk_) + 2;  // with the end of the line
+  // With the end of the line.
+  const std::size_t size = std::size_t(bulk_length_) + 2;
   if (!skip_reason_.empty()) {
-    skip_ = size;
-  } else if (buffer_.size() - scan_ < size) {
-    return Result::kMore;
+    bytes_to_skip_ = size;
+  } else if (buffer_.size() - parse_offset_ < size) {
+    return Result::kIncomplete;
   } else {
-    arguments_.push_back({scan_ - at_, std::size_t(bulk_)});
-    scan_ += size;
+    arguments_.push_back(
+        {parse_offset_ - command_start_, std::size_t(bulk_length_)});
+    parse_offset_ += size;
   }
-  bulk_ = -1;
-  --left_;
+  bulk_length_ = -1;
+  --remaining_arguments_;
   return Result::kCommand;
 }
 
 Parser::Result Parser::ParseInline() {
   for (;;) {
-    const std::size_t end = buffer_.find('\n', scan_);
-    if (std::min(end, buffer_.size()) - scan_ > limits_.line_bytes) {
+    const std::size_t end = buffer_.find('\n', parse_offset_);
+    if (std::min(end, buffer_.size()) - parse_offset_ > limits_.line_bytes) {
       return Fail("too big inline request");
     }
-    if (end == std::string::npos) return Result::kMore;
-    Slice line = Slice(buffer_).substr(scan_, end - scan_);
+    if (end == std::string::npos) return Result::kIncomplete;
+    Slice line = Slice(buffer_).substr(parse_offset_, end - parse_offset_);
     if (!line.empty() && line.back() == '\r') line.remove_suffix(1);
-    scan_ = end + 1;
+    parse_offset_ = end + 1;
     if (!SplitWords(line)) return Fail("unbalanced quotes in request");
     if (!arguments_.empty()) break;
     DiscardCommand();
-    if (scan_ == buffer_.size()) return Result::kMore;
-    if (buffer_[scan_] == '*') return Result::kCommand;  // read its header next
+    if (parse_offset_ == buffer_.size()) return Result::kIncomplete;
+    if (buffer_[parse_offset_] == '*')
+      return Result::kCommand;  // read its header next
   }
-  if (!TakeCount(arguments_.size())) return Fail("too big inline request");
+  if (!AcceptArgumentCount(arguments_.size()))
+    return Fail("too big inline request");
   inline_ = true;
-  complete_ = true;
+  command_returned_ = true;
   return skip_reason_.empty() ? Result::kCommand : Result::kTooLarge;
 }
 
 bool Parser::SplitWords(Slice line) {
-  words_.clear();
+  inline_words_.clear();
   std::size_t i = 0;
   for (;;) {
     while (i < line.size() && IsSpace(line[i])) ++i;
     if (i == line.size()) return true;
-    const std::size_t begin = words_.size();
+    const std::size_t begin = inline_words_.size();
     while (i < line.size() && !IsSpace(line[i])) {
       const char c = line[i++];
       if (c != '"' && c != '\'') {
-        words_.push_back(c);
-      } else if (!TakeQuoted(line, c, &i, &words_)) {
+        inline_words_.push_back(c);
+      } else if (!TakeQuoted(line, c, &i, &inline_words_)) {
         return false;
       }
     }
-    arguments_.push_back({begin, words_.size() - begin});
+    arguments_.push_back({begin, inline_words_.size() - begin});
   }
 }
 

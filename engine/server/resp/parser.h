@@ -30,7 +30,7 @@ struct ParserLimits {
   // Whether a command above one of the last three limits is skipped. If not, it
   // is an error. The bytes of an inline command are limited only by
   // `line_bytes`, so that must be the smallest limit for bytes.
-  bool skips = true;
+  bool skip_oversized = true;
 };
 
 // The limits of Redis. Anything larger is an error, and not skipped.
@@ -40,10 +40,10 @@ inline constexpr std::int64_t kMaxArgumentBytes = std::int64_t{512} << 20;
 class Parser {
  public:
   enum class Result : std::uint8_t {
-    kCommand,   // size() > 0 arguments, valid until the next Next()
-    kTooLarge,  // a command was skipped; error() says why
-    kMore,      // the next command is not complete
-    kError,     // error() says why
+    kCommand,     // size() > 0 arguments, valid until the next Next()
+    kTooLarge,    // a command was skipped; error() says why
+    kIncomplete,  // the next command is not complete
+    kError,       // error() says why
   };
 
   void set_limits(const ParserLimits& limits) { limits_ = limits; }
@@ -59,9 +59,9 @@ class Parser {
     return error_.empty() ? skip_reason_ : error_;
   }
   // Whether no bytes have arrived after the command that was returned last.
-  bool is_last() const { return scan_ == buffer_.size(); }
+  bool is_last_buffered() const { return parse_offset_ == buffer_.size(); }
   // Bytes of the command returned last, plus all bytes after it.
-  std::size_t buffered() const { return buffer_.size() - at_; }
+  std::size_t buffered_bytes() const { return buffer_.size() - command_start_; }
 
  private:
   struct Span {
@@ -73,31 +73,33 @@ class Parser {
   Result Fail(Slice what);
   // The command is above a limit, for the reason `why`. Returns false if it
   // must not be skipped.
-  bool Skip(std::string why);
+  bool TrySkipCommand(std::string why);
   // Returns false if the command has too many arguments and is not skipped.
-  bool TakeCount(std::size_t count);
-  // Consumes the line at scan_, which ends in "\r\n". False if it is
+  bool AcceptArgumentCount(std::size_t count);
+  // Consumes the line at parse_offset_, which ends in "\r\n". False if it is
   // incomplete.
   bool TakeLine(Slice* line);
   Result ParseHeader();
   Result ParseArgument();
-  Result ParseSize();
+  Result ParseBulkLength();
   Result ParseInline();
   bool SplitWords(Slice line);
 
   ParserLimits limits_;
   std::string buffer_;
-  std::size_t at_ = 0;      // start of the current command
-  std::size_t scan_ = 0;    // everything before this was parsed
-  bool complete_ = false;   // the command was returned
-  std::int64_t left_ = -1;  // arguments left; -1: header not read yet
-  std::int64_t bulk_ = -1;  // size of the next argument; -1: not read yet
-  std::size_t bytes_ = 0;   // total size of the arguments so far
+  std::size_t command_start_ = 0;  // start of the current command
+  std::size_t parse_offset_ = 0;   // everything before this was parsed
+  bool command_returned_ = false;  // the command was returned
+  // Arguments left; -1: header not read yet.
+  std::int64_t remaining_arguments_ = -1;
+  // Size of the next argument; -1: not read yet.
+  std::int64_t bulk_length_ = -1;
+  std::size_t total_argument_bytes_ = 0;  // total size of the arguments so far
   std::vector<Span> arguments_;
-  std::string skip_reason_;  // not empty: the command is being skipped
-  std::size_t skip_ = 0;     // bytes that are left of a skipped argument
-  bool inline_ = false;      // arguments are in words_, not in buffer_
-  std::string words_;
+  std::string skip_reason_;        // not empty: the command is being skipped
+  std::size_t bytes_to_skip_ = 0;  // bytes that are left of a skipped argument
+  bool inline_ = false;  // arguments are in inline_words_, not in buffer_
+  std::string inline_words_;
   std::string error_;
 };
 

@@ -15,23 +15,24 @@ constexpr Slice kLineEnd = "\r\n";
 constexpr int kMaxNestingDepth = 8;
 constexpr std::int64_t kMaxBytes = 512 << 20;
 
-absl::Status Invalid(Slice what) {
+absl::Status InvalidReplyError(Slice what) {
   return absl::InvalidArgumentError(absl::StrCat("not a RESP reply: ", what));
 }
 
-absl::StatusOr<std::int64_t> SizeIn(Slice line) {
+absl::StatusOr<std::int64_t> ParseLength(Slice line) {
   const std::optional<std::int64_t> size = ParseInteger(line);
-  if (!size || *size < -1 || *size > kMaxBytes) return Invalid("bad length");
+  if (!size || *size < -1 || *size > kMaxBytes)
+    return InvalidReplyError("bad length");
   return *size;
 }
 
 absl::StatusOr<bool> TakeBulk(Slice line, Slice* rest, Reply* reply) {
-  WR_ASSIGN_OR_RETURN(const std::int64_t size, SizeIn(line));
+  WR_ASSIGN_OR_RETURN(const std::int64_t size, ParseLength(line));
   if (size < 0) return true;  // in version 2, length -1 means "no value"
   const auto bytes = std::size_t(size);
   if (rest->size() < bytes + kLineEnd.size()) return false;
   if (rest->substr(bytes, kLineEnd.size()) != kLineEnd) {
-    return Invalid("a string is longer than its length");
+    return InvalidReplyError("a string is longer than its length");
   }
   reply->kind = Reply::Kind::kBulk;
   reply->text = std::string(rest->substr(0, bytes));
@@ -39,15 +40,16 @@ absl::StatusOr<bool> TakeBulk(Slice line, Slice* rest, Reply* reply) {
   return true;
 }
 
-absl::StatusOr<bool> Take(Slice* bytes, int depth, Reply* reply);
+absl::StatusOr<bool> TakeNestedReply(Slice* bytes, int depth, Reply* reply);
 
 absl::StatusOr<bool> TakeItems(std::int64_t count, Slice* rest, int depth,
                                Reply* reply) {
-  if (depth >= kMaxNestingDepth) return Invalid("nested too deep");
+  if (depth >= kMaxNestingDepth) return InvalidReplyError("nested too deep");
   reply->kind = Reply::Kind::kArray;
   for (std::int64_t i = 0; i < count; ++i) {
     Reply item;
-    WR_ASSIGN_OR_RETURN(const bool whole, Take(rest, depth + 1, &item));
+    WR_ASSIGN_OR_RETURN(const bool whole,
+                        TakeNestedReply(rest, depth + 1, &item));
     if (!whole) return false;
     reply->items.push_back(std::move(item));
   }
@@ -65,7 +67,7 @@ absl::StatusOr<bool> TakeBody(char kind, Slice line, Slice* rest, int depth,
       return true;
     case ':': {
       const std::optional<std::int64_t> number = ParseInteger(line);
-      if (!number) return Invalid("not an integer");
+      if (!number) return InvalidReplyError("not an integer");
       reply->kind = Reply::Kind::kInteger;
       reply->number = *number;
       return true;
@@ -78,19 +80,19 @@ absl::StatusOr<bool> TakeBody(char kind, Slice line, Slice* rest, int depth,
     case '*':
     case '~':
     case '%': {
-      WR_ASSIGN_OR_RETURN(const std::int64_t count, SizeIn(line));
+      WR_ASSIGN_OR_RETURN(const std::int64_t count, ParseLength(line));
       if (count < 0) return true;
       return TakeItems(kind == '%' ? 2 * count : count, rest, depth, reply);
     }
     default:
-      return Invalid("unknown type");
+      return InvalidReplyError("unknown type");
   }
 }
 
-absl::StatusOr<bool> Take(Slice* bytes, int depth, Reply* reply) {
+absl::StatusOr<bool> TakeNestedReply(Slice* bytes, int depth, Reply* reply) {
   const std::size_t end = bytes->find(kLineEnd);
   if (end == Slice::npos) return false;
-  if (end == 0) return Invalid("an empty line");
+  if (end == 0) return InvalidReplyError("an empty line");
   const Slice line = bytes->substr(0, end);
   bytes->remove_prefix(end + kLineEnd.size());
   return TakeBody(line[0], line.substr(1), bytes, depth, reply);
@@ -101,7 +103,7 @@ absl::StatusOr<bool> Take(Slice* bytes, int depth, Reply* reply) {
 absl::StatusOr<bool> TakeReply(Slice* bytes, Reply* reply) {
   Slice rest = *bytes;
   *reply = Reply();
-  WR_ASSIGN_OR_RETURN(const bool whole, Take(&rest, 0, reply));
+  WR_ASSIGN_OR_RETURN(const bool whole, TakeNestedReply(&rest, 0, reply));
   if (whole) *bytes = rest;
   return whole;
 }

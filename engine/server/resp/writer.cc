@@ -27,7 +27,7 @@ void Writer::Bulk(Slice bytes) {
 
 void Writer::Null() { out_->append(protocol_ == 3 ? "_\r\n" : "$-1\r\n"); }
 
-void Writer::Text(Slice text) {
+void Writer::VerbatimString(Slice text) {
   if (protocol_ != 3) return Bulk(text);
   absl::StrAppend(out_, "=", text.size() + 4, "\r\ntxt:", text, "\r\n");
 }

@@ -23,7 +23,7 @@ class Writer {
   void Bulk(Slice bytes);
   void Null();
   // Text for people: a verbatim string in RESP3.
-  void Text(Slice text);
+  void VerbatimString(Slice text);
   // Appends a reply that is already encoded.
   void Encoded(Slice reply) { out_->append(reply.data(), reply.size()); }
   // The caller must write `count` elements next.

@@ -29,7 +29,7 @@ bool BtreeEngine::HasWork() const {
 absl::Status BtreeEngine::Work() {
   env::MutexLock lock(&work_mutex_);
   if (!HasWork()) return absl::OkStatus();
-  WR_RETURN_IF_ERROR(journal_.latched());
+  WR_RETURN_IF_ERROR(journal_.latched_error());
   const bool idle =
       merging_ == nullptr && removed_subtrees_.empty() && !commit_due_;
   if (idle && CheckpointDue()) {
@@ -45,7 +45,7 @@ absl::Status BtreeEngine::Work() {
 
 absl::Status BtreeEngine::Checkpoint() {
   env::MutexLock lock(&work_mutex_);
-  WR_RETURN_IF_ERROR(journal_.latched());
+  WR_RETURN_IF_ERROR(journal_.latched_error());
   while (merging_ != nullptr) WR_RETURN_IF_ERROR(DoStep());
   commit_due_ = true;
   vacuum_allowed_ = true;
@@ -60,7 +60,7 @@ absl::Status BtreeEngine::DoStep() {
   if (merging_ != nullptr) {
     status = MergeStep();
   } else if (!removed_subtrees_.empty()) {
-    status = FreeStep();
+    status = FreeSubtreesStep();
   } else if (commit_due_) {
     status = CommitVersion();
   } else {
@@ -75,11 +75,12 @@ void BtreeEngine::Install(Edit* edit, const NodePointer& root) {
   const std::uint64_t entries = tree_.root.entries;
   const std::uint64_t average = entries == 0 ? 0 : tree_.live_bytes / entries;
   for (const NodePointer& removed : edit->TakeRemovedTrees()) {
-    edit->live_bytes -= static_cast<std::int64_t>(removed.entries * average);
+    edit->live_bytes_delta -=
+        static_cast<std::int64_t>(removed.entries * average);
     removed_subtrees_.push_back(removed);
   }
   const auto live =
-      static_cast<std::int64_t>(tree_.live_bytes) + edit->live_bytes;
+      static_cast<std::int64_t>(tree_.live_bytes) + edit->live_bytes_delta;
   tree_.live_bytes =
       static_cast<std::uint64_t>(std::max<std::int64_t>(live, 0));
   tree_.root = root;
@@ -89,27 +90,28 @@ void BtreeEngine::Install(Edit* edit, const NodePointer& root) {
 // ---- merging ----
 
 void BtreeEngine::BeginMerge() {
-  merge_ = {.ranges = recent_->Ranges(),
+  merge_ = {.range_deletes = recent_->RangeDeletes(),
             .keys = recent_->Keys(),
-            .sequence = last_,
+            .sequence = last_sequence_,
             .covered_lsn = journal_.end()};
   merging_ = std::exchange(recent_, std::make_shared<Changes>());
   if (TraceEnabled()) Trace("storage.checkpoint", "begins");
 }
 
 absl::Status BtreeEngine::MergeStep() {
-  std::size_t end = merge_.next;
+  std::size_t end = merge_.next_key_index;
   for (std::size_t bytes = 0;
-       end < merge_.keys.size() && end - merge_.next < kKeysPerStep &&
+       end < merge_.keys.size() && end - merge_.next_key_index < kKeysPerStep &&
        bytes < kBytesPerStep;
        ++end) {
     bytes += merge_.keys[end].value.size();
   }
-  if (!merge_.keys.empty() || !merge_.ranges.empty()) {
+  if (!merge_.keys.empty() || !merge_.range_deletes.empty()) {
     WR_RETURN_IF_ERROR(MergeKeys(end));
   }
   if (end < merge_.keys.size()) return absl::OkStatus();
-  tree_.sequence = WR_PLANTED(kBtreeHeadClaimsNewer) ? last_ : merge_.sequence;
+  tree_.sequence =
+      WR_PLANTED(kBtreeHeadClaimsNewer) ? last_sequence_ : merge_.sequence;
   tree_.covered_lsn = merge_.covered_lsn;
   merge_ = {};
   merging_ = nullptr;
@@ -121,10 +123,10 @@ absl::Status BtreeEngine::MergeKeys(std::size_t end) {
   std::vector<RangeDelete> now;
   std::vector<RangeDelete> later;
   if (end == merge_.keys.size()) {
-    now = merge_.ranges;
+    now = merge_.range_deletes;
   } else {
     const Slice limit = merge_.keys[end].key;
-    for (const RangeDelete& range : merge_.ranges) {
+    for (const RangeDelete& range : merge_.range_deletes) {
       if (range.begin < limit) {
         now.push_back({range.begin, std::min(range.end, limit)});
       }
@@ -136,18 +138,18 @@ absl::Status BtreeEngine::MergeKeys(std::size_t end) {
   Edit edit(store_);
   const absl::Span<const KeyChange> keys(merge_.keys);
   Merge merge(store_.get(), &edit, now,
-              keys.subspan(merge_.next, end - merge_.next));
-  if (WR_PLANTED(kBtreeSkipsFailedStep)) merge_.next = end;
+              keys.subspan(merge_.next_key_index, end - merge_.next_key_index));
+  if (WR_PLANTED(kBtreeSkipsFailedStep)) merge_.next_key_index = end;
   WR_ASSIGN_OR_RETURN(const NodePointer root, merge.Run(tree_.root));
   Install(&edit, root);
-  merge_.ranges = std::move(later);
-  merge_.next = end;
+  merge_.range_deletes = std::move(later);
+  merge_.next_key_index = end;
   return absl::OkStatus();
 }
 
 // ---- removed subtrees ----
 
-absl::Status BtreeEngine::FreeStep() {
+absl::Status BtreeEngine::FreeSubtreesStep() {
   for (std::size_t n = 0; n < kSubtreesPerStep && !removed_subtrees_.empty();
        ++n) {
     const NodePointer tree = removed_subtrees_.back();
@@ -163,7 +165,7 @@ absl::Status BtreeEngine::FreeStep() {
 // Releases the pages of the subtree's root and queues its children. Reads a
 // leaf only if some of its values are stored in separate pages.
 absl::Status BtreeEngine::FreeTree(const NodePointer& tree) {
-  if (tree.level > 0 || tree.values) {
+  if (tree.level > 0 || tree.has_overflow_values) {
     WR_ASSIGN_OR_RETURN(const NodeRef node, store_->Load(tree));
     for (std::size_t i = 0; i < node->size(); ++i) {
       if (tree.level > 0) {
@@ -183,7 +185,7 @@ absl::Status BtreeEngine::CommitVersion() {
   if (barrier_) barrier_(tree_.sequence);
   FileHeader head{.generation = journal_.generation(),
                   .sequence = tree_.sequence,
-                  .journal = journal_.id().value(),
+                  .journal_id = journal_.id().value(),
                   .root = tree_.root,
                   .live_bytes = tree_.live_bytes};
   const absl::Status published = store_->CommitVersion(&head, tree_.version);
@@ -197,7 +199,7 @@ absl::Status BtreeEngine::CommitVersion() {
   WR_MARK(kStorageCheckpoint);
   if (TraceEnabled()) {
     Trace("storage.checkpoint",
-          absl::StrCat("checkpoint=", head.transaction,
+          absl::StrCat("checkpoint=", head.commit_number,
                        " of sequence=", head.sequence.value()));
   }
   journal_.DropBefore(tree_.covered_lsn);
@@ -211,7 +213,8 @@ absl::Status BtreeEngine::CommitVersion() {
 bool BtreeEngine::ShouldVacuum() const {
   const PageMap& map = store_->map();
   return vacuum_allowed_ && options_.btree.vacuum_pages > 0 &&
-         map.free_pages() >= std::max<std::uint32_t>(8, map.taken_pages() / 4);
+         map.free_pages() >=
+             std::max<std::uint32_t>(8, map.allocated_pages() / 4);
 }
 
 absl::Status BtreeEngine::Vacuum() {
@@ -220,17 +223,17 @@ absl::Status BtreeEngine::Vacuum() {
     const PageMap& map = store_->map();
     // Add `pages` of room for parent nodes, which are rewritten when a child
     // moves.
-    vacuum_ = {.limit = map.end() - map.free_pages() + pages};
+    vacuum_ = {.page_limit = map.end() - map.free_pages() + pages};
     vacuum_allowed_ = false;
   }
   Edit edit(store_);
-  VacuumStep step(store_.get(), &edit, vacuum_->limit, pages);
+  VacuumStep step(store_.get(), &edit, vacuum_->page_limit, pages);
   WR_ASSIGN_OR_RETURN(const NodePointer root,
-                      step.Run(tree_.root, vacuum_->next));
+                      step.Run(tree_.root, vacuum_->resume_key));
   vacuumed_bytes_ += step.moved_pages() * store_->page_bytes();
   if (root != tree_.root) Install(&edit, root);
-  if (step.next().has_value()) {
-    vacuum_->next = *step.next();
+  if (step.resume_key().has_value()) {
+    vacuum_->resume_key = *step.resume_key();
     return absl::OkStatus();
   }
   // Make a checkpoint, because the old pages become free only after that.

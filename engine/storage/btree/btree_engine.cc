@@ -13,8 +13,8 @@ namespace wringer::storage::btree {
 namespace {
 
 // REQUIRES: an engine of this kind made `view`.
-const Contents& ContentsOf(const ReadView* view) {
-  return static_cast<const PinnedView*>(view)->contents();
+const ViewState& ViewStateOf(const ReadView* view) {
+  return static_cast<const PinnedView*>(view)->state();
 }
 
 }  // namespace
@@ -32,7 +32,7 @@ class TreeReplacement : public Replacement {
     for (const Write& write : run.writes()) {
       WR_CHECK(write.kind == Write::Kind::kPut);
       if (!status_.ok()) break;
-      edit_.live_bytes +=
+      edit_.live_bytes_delta +=
           static_cast<std::int64_t>(write.key.size() + write.value.size());
       status_ = builder_.Add(Slice(write.key), Slice(write.value));
     }
@@ -67,7 +67,8 @@ BtreeEngine::BtreeEngine(const EngineOptions& options, env::Env* env,
     : options_(options),
       env_(env),
       barrier_(std::move(barrier)),
-      memory_bytes_(std::max<std::size_t>(options.btree.cache_bytes / 2, 4096)),
+      merge_threshold_bytes_(
+          std::max<std::size_t>(options.btree.cache_bytes / 2, 4096)),
       store_(
           std::make_shared<PageStore>(options.btree, options.directory, env)),
       journal_(options.journal, options.wal, options.directory + "/journal",
@@ -83,13 +84,13 @@ absl::StatusOr<RecoveryReport> BtreeEngine::Open() {
   tree_ = {.root = head.root,
            .live_bytes = head.live_bytes,
            .sequence = head.sequence};
-  last_ = checkpoint_sequence_ = head.sequence;
+  last_sequence_ = checkpoint_sequence_ = head.sequence;
   RecoveryReport report;
   absl::Status merged;
   const auto replay = [&](WriteBatch* batch, SequenceNumber seq,
                           std::size_t bytes) {
     recent_->Apply(*batch);
-    last_ = seq;
+    last_sequence_ = seq;
     bytes_since_checkpoint_ += bytes;
     // The journal may hold more than fits into memory: merge while reading it.
     while (merged.ok() && MemoryFull()) {
@@ -99,15 +100,15 @@ absl::StatusOr<RecoveryReport> BtreeEngine::Open() {
   };
   WR_RETURN_IF_ERROR(journal_.Open({.generation = head.generation,
                                     .sequence = head.sequence,
-                                    .wal = wal::WalId(head.journal)},
+                                    .wal_id = wal::WalId(head.journal_id)},
                                    replay, &report));
   // A full disk must not prevent a start: unmerged changes stay in memory.
   if (!absl::IsResourceExhausted(merged)) WR_RETURN_IF_ERROR(merged);
-  report.recovered = last_;
+  report.recovered_sequence = last_sequence_;
   if (TraceEnabled()) {
     Trace("storage.open",
-          absl::StrCat(options_.directory, " sequence=", last_.value(),
-                       " checkpoint=", head.transaction,
+          absl::StrCat(options_.directory, " sequence=", last_sequence_.value(),
+                       " checkpoint=", head.commit_number,
                        " of sequence=", head.sequence.value()));
   }
   return report;
@@ -117,7 +118,7 @@ absl::StatusOr<RecoveryReport> BtreeEngine::Open() {
 
 absl::Status BtreeEngine::Apply(const WriteBatch& batch, SequenceNumber seq,
                                 Durability durability) {
-  WR_RETURN_IF_ERROR(journal_.latched());
+  WR_RETURN_IF_ERROR(journal_.latched_error());
   WR_RETURN_IF_ERROR(MakeRoom());
   WR_RETURN_IF_ERROR(journal_.Append(batch, seq, durability));
   for (const Write& write : batch.writes()) {
@@ -128,13 +129,13 @@ absl::Status BtreeEngine::Apply(const WriteBatch& batch, SequenceNumber seq,
                                         " writes=", batch.writes().size()));
   }
   recent_->Apply(batch);
-  last_ = seq;
+  last_sequence_ = seq;
   return absl::OkStatus();
 }
 
 // If batches arrive faster than they are merged, the writer does some merging.
 absl::Status BtreeEngine::MakeRoom() {
-  if (recent_->bytes() < 4 * memory_bytes_ + merge_retry_bytes_) {
+  if (recent_->bytes() < 4 * merge_threshold_bytes_ + merge_retry_bytes_) {
     return absl::OkStatus();
   }
   const Nanos begin = env_->clock->Monotonic();
@@ -145,7 +146,7 @@ absl::Status BtreeEngine::MakeRoom() {
   absl::Status status;
   while (status.ok() && MemoryFull()) status = Work();
   const Nanos took = env_->clock->Monotonic() - begin;
-  stalled_ += took;
+  total_stall_time_ += took;
   if (TraceEnabled()) {
     Trace("storage.stall",
           absl::StrCat("ends after ", took / kMicrosecond, " us"));
@@ -160,18 +161,18 @@ absl::Status BtreeEngine::MakeRoom() {
 }
 
 SequenceNumber BtreeEngine::durable_sequence() const {
-  return std::max(checkpoint_sequence_, journal_.synced());
+  return std::max(checkpoint_sequence_, journal_.synced_sequence());
 }
 
 // ---- reads ----
 
-Contents BtreeEngine::CurrentContents() const {
+ViewState BtreeEngine::CurrentContents() const {
   return {.recent = recent_,
-          .at = recent_->last(),
+          .visible_upto = recent_->last_write(),
           .merging = merging_,
           .root = tree_.root,
           .version = tree_.version,
-          .sequence = last_};
+          .sequence = last_sequence_};
 }
 
 absl::StatusOr<std::optional<std::string>> BtreeEngine::Get(
@@ -182,14 +183,16 @@ absl::StatusOr<std::optional<std::string>> BtreeEngine::Get(
     if (!found.has_value()) return std::optional<std::string>();
     return std::optional<std::string>(std::move(value));
   }
-  const Contents& contents = ContentsOf(view);
+  const ViewState& contents = ViewStateOf(view);
   Slice changed;
-  auto found = contents.recent->Find(key, contents.at, &changed);
-  if (found == Changes::Found::kNothing && contents.merging != nullptr) {
-    found = contents.merging->Find(key, contents.merging->last(), &changed);
+  auto found = contents.recent->Find(key, contents.visible_upto, &changed);
+  if (found == Changes::LookupResult::kNothing && contents.merging != nullptr) {
+    found =
+        contents.merging->Find(key, contents.merging->last_write(), &changed);
   }
-  if (found == Changes::Found::kDeleted) return std::optional<std::string>();
-  if (found == Changes::Found::kPut) {
+  if (found == Changes::LookupResult::kDeleted)
+    return std::optional<std::string>();
+  if (found == Changes::LookupResult::kPut) {
     return std::optional<std::string>(std::in_place, changed.data(),
                                       changed.size());
   }
@@ -202,12 +205,12 @@ absl::StatusOr<std::optional<std::string>> BtreeEngine::Get(
 absl::StatusOr<std::optional<Slice>> BtreeEngine::Find(Slice key,
                                                        std::string* buffer) {
   Slice changed;
-  auto found = recent_->Find(key, recent_->last(), &changed);
-  if (found == Changes::Found::kNothing && merging_ != nullptr) {
-    found = merging_->Find(key, merging_->last(), &changed);
+  auto found = recent_->Find(key, recent_->last_write(), &changed);
+  if (found == Changes::LookupResult::kNothing && merging_ != nullptr) {
+    found = merging_->Find(key, merging_->last_write(), &changed);
   }
-  if (found == Changes::Found::kDeleted) return std::optional<Slice>();
-  if (found == Changes::Found::kPut) {
+  if (found == Changes::LookupResult::kDeleted) return std::optional<Slice>();
+  if (found == Changes::LookupResult::kPut) {
     // The result must stay valid until the next write, but a merge may free
     // these changes earlier. So copy the value.
     buffer->assign(changed.data(), changed.size());
@@ -222,8 +225,8 @@ absl::StatusOr<std::optional<Slice>> BtreeEngine::Find(Slice key,
 absl::StatusOr<bool> BtreeEngine::ReadTree(NodePointer at,
                                            std::uint64_t version, Slice key,
                                            std::string* value) {
-  if (!at.none()) env_->cpu->Charge(cpu::kSearch);
-  while (!at.none()) {
+  if (!at.is_null()) env_->cpu->Charge(cpu::kSearch);
+  while (!at.is_null()) {
     const Node* const node = store_->Cached(at);
     if (node == nullptr) return ReadTreeFromFile(at, version, key, value);
     if (node->level() > 0) {
@@ -266,7 +269,7 @@ std::unique_ptr<ReadView> BtreeEngine::NewReadView() {
 
 std::unique_ptr<Iterator> BtreeEngine::NewIterator(const ReadView* view) {
   return std::make_unique<BtreeIterator>(
-      store_, view == nullptr ? CurrentContents() : ContentsOf(view));
+      store_, view == nullptr ? CurrentContents() : ViewStateOf(view));
 }
 
 // ---- new contents ----
@@ -280,15 +283,16 @@ absl::Status BtreeEngine::ReplaceContents(Edit* edit, const NodePointer& root,
   env::MutexLock lock(&work_mutex_);
   // A checkpoint may have failed meanwhile; its failed sync may have lost pages
   // of `edit` too.
-  WR_RETURN_IF_ERROR(journal_.latched());
-  const Tree next{.root = root,
-                  .version = tree_.version + 1,
-                  .live_bytes = static_cast<std::uint64_t>(edit->live_bytes),
-                  .sequence = seq,
-                  .covered_lsn = journal_.end()};
+  WR_RETURN_IF_ERROR(journal_.latched_error());
+  const Tree next{
+      .root = root,
+      .version = tree_.version + 1,
+      .live_bytes = static_cast<std::uint64_t>(edit->live_bytes_delta),
+      .sequence = seq,
+      .covered_lsn = journal_.end()};
   FileHeader head{.generation = journal_.generation() + 1,
                   .sequence = seq,
-                  .journal = journal_.id().value(),
+                  .journal_id = journal_.id().value(),
                   .root = root,
                   .live_bytes = next.live_bytes};
   const absl::Status published =
@@ -306,7 +310,7 @@ absl::Status BtreeEngine::ReplaceContents(Edit* edit, const NodePointer& root,
   commit_due_ = false;
   vacuum_allowed_ = true;
   bytes_since_checkpoint_ = 0;
-  last_ = checkpoint_sequence_ = seq;
+  last_sequence_ = checkpoint_sequence_ = seq;
   ++checkpoints_;
   journal_.DropBefore(next.covered_lsn);
   journal_.StartGeneration(seq);
@@ -330,7 +334,7 @@ EngineStats BtreeEngine::stats() const {
           .cache_hits = pages.hits,
           .cache_misses = pages.misses,
           .merged_bytes = vacuumed_bytes_,
-          .stalled = stalled_};
+          .stall_time = total_stall_time_};
 }
 
 std::unique_ptr<StorageEngine> NewEngine(const EngineOptions& options,

@@ -52,7 +52,7 @@ class BtreeEngine : public StorageEngine {
   std::unique_ptr<Iterator> NewIterator(const ReadView* view) override;
   absl::Status Checkpoint() override;
   SequenceNumber durable_sequence() const override;
-  SequenceNumber last_sequence() const override { return last_; }
+  SequenceNumber last_sequence() const override { return last_sequence_; }
   std::unique_ptr<Replacement> Replace() override;
   bool HasWork() const override;
   absl::Status Work() override;
@@ -76,18 +76,18 @@ class BtreeEngine : public StorageEngine {
   };
   // The part of `merging_` that is not merged yet.
   struct MergeState {
-    std::vector<RangeDelete> ranges;
+    std::vector<RangeDelete> range_deletes;
     std::vector<KeyChange> keys;
-    std::size_t next = 0;  // index into `keys`
+    std::size_t next_key_index = 0;  // index into `keys`
     SequenceNumber sequence{};
     Lsn covered_lsn;
   };
   struct VacuumState {
-    std::uint32_t limit = 0;  // pages from this number on are moved
-    std::string next{};
+    std::uint32_t page_limit = 0;  // pages from this number on are moved
+    std::string resume_key{};
   };
 
-  Contents CurrentContents() const;
+  ViewState CurrentContents() const;
   // The value of `key` in the tree. False if it has none. May yield.
   absl::StatusOr<bool> ReadTree(NodePointer at, std::uint64_t version,
                                 Slice key, std::string* value);
@@ -98,15 +98,15 @@ class BtreeEngine : public StorageEngine {
   // Steps of background work. REQUIRES: work_mutex_ is held.
   bool CheckpointDue() const {
     return bytes_since_checkpoint_ >= options_.checkpoint_bytes ||
-           journal_.HasOutgrown(options_.checkpoint_bytes);
+           journal_.NeedsEarlyCheckpoint(options_.checkpoint_bytes);
   }
-  bool MemoryFull() const { return recent_->bytes() >= memory_bytes_; }
+  bool MemoryFull() const { return recent_->bytes() >= merge_threshold_bytes_; }
   bool ShouldVacuum() const;
   absl::Status DoStep();
   void BeginMerge();
   absl::Status MergeStep();
   absl::Status MergeKeys(std::size_t end);
-  absl::Status FreeStep();
+  absl::Status FreeSubtreesStep();
   absl::Status FreeTree(const NodePointer& tree);
   absl::Status CommitVersion();
   absl::Status Vacuum();
@@ -115,7 +115,7 @@ class BtreeEngine : public StorageEngine {
                                SequenceNumber seq);
 
   bool TraceEnabled() const {
-    return env_->trace->on(env::Component::kStorage);
+    return env_->trace->enabled(env::Component::kStorage);
   }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
@@ -124,10 +124,10 @@ class BtreeEngine : public StorageEngine {
   const EngineOptions options_;
   env::Env* const env_;
   const LogBarrier barrier_;
-  const std::size_t memory_bytes_;  // changes are merged at this size
+  const std::size_t merge_threshold_bytes_;  // changes are merged at this size
   const std::shared_ptr<PageStore> store_;
   Journal journal_;
-  SequenceNumber last_;
+  SequenceNumber last_sequence_;
 
   std::shared_ptr<Changes> recent_ = std::make_shared<Changes>();
   std::shared_ptr<const Changes> merging_;  // null: nothing is merged now
@@ -156,7 +156,7 @@ class BtreeEngine : public StorageEngine {
   // After a merge failed on a full disk: how many extra bytes must accumulate
   // in memory before a write tries to merge again.
   std::size_t merge_retry_bytes_ = 0;
-  Nanos stalled_ = 0;
+  Nanos total_stall_time_ = 0;
 };
 
 }  // namespace wringer::storage::btree

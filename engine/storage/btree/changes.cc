@@ -21,11 +21,11 @@ char* Changes::Allocate(std::size_t bytes) {
     const std::size_t block =
         std::max(bytes, std::clamp<std::size_t>(bytes_, 1 << 10, kBlockBytes));
     blocks_.push_back(std::make_unique_for_overwrite<char[]>(block));
-    free_ = blocks_.back().get();
+    alloc_ptr_ = blocks_.back().get();
     free_bytes_ = block;
   }
-  char* const at = free_;
-  free_ += bytes;
+  char* const at = alloc_ptr_;
+  alloc_ptr_ += bytes;
   free_bytes_ -= bytes;
   bytes_ += bytes;
   return at;
@@ -35,7 +35,7 @@ Changes::Item* Changes::NewItem(Slice key, Slice value, bool put,
                                 std::uint32_t height) {
   char* const at =
       Allocate(sizeof(Item) + height * kLinkBytes + key.size() + value.size());
-  auto* const item = new (at) Item{.stamp = last_,
+  auto* const item = new (at) Item{.write_number = last_write_,
                                    .key_bytes = key.size(),
                                    .value_bytes = value.size(),
                                    .height = height,
@@ -66,7 +66,7 @@ void Changes::AddToFilter(Slice key) {
 
 void Changes::Apply(const WriteBatch& batch) {
   for (const Write& write : batch.writes()) {
-    ++last_;
+    ++last_write_;
     switch (write.kind) {
       case Write::Kind::kPut:
         AddKey(write.key, write.value, true);
@@ -75,7 +75,7 @@ void Changes::Apply(const WriteBatch& batch) {
         AddKey(write.key, Slice(), false);
         break;
       case Write::Kind::kDeleteRange:
-        if (write.key < write.value) AddRange(write.key, write.value);
+        if (write.key < write.value) AddRangeDelete(write.key, write.value);
         break;
     }
   }
@@ -89,10 +89,10 @@ void Changes::AddKey(Slice key, Slice value, bool put) {
   if (put && !lived) ++live_keys_;
   if (!put && lived) --live_keys_;
   // Each level of the skip list links a quarter of the items of the level
-  // below. The height is a hash of the write's number (`last_`) and not random,
-  // so that equal runs build equal lists.
-  std::uint64_t chance =
-      MulFold(last_ ^ 0x9e3779b97f4a7c15, 0xd1342543de82ef95 + key.size());
+  // below. The height is a hash of the write's number (`last_write_`) and not
+  // random, so that equal runs build equal lists.
+  std::uint64_t chance = MulFold(last_write_ ^ 0x9e3779b97f4a7c15,
+                                 0xd1342543de82ef95 + key.size());
   std::uint32_t height = 1;
   for (; height < kMaxHeight && (chance & 3) == 0; chance >>= 2) ++height;
   Item* const item = NewItem(key, value, put, height);
@@ -103,7 +103,7 @@ void Changes::AddKey(Slice key, Slice value, bool put) {
   AddToFilter(key);
 }
 
-void Changes::AddRange(Slice begin, Slice end) {
+void Changes::AddRangeDelete(Slice begin, Slice end) {
   Slice last;
   bool any = false;
   for (const Item* item = Seek(begin, nullptr);
@@ -114,19 +114,19 @@ void Changes::AddRange(Slice begin, Slice end) {
     any = true;
     if (Visible(*item)) --live_keys_;
   }
-  ranges_.push_back({std::string(begin.data(), begin.size()),
-                     std::string(end.data(), end.size()), last_});
+  range_deletes_.push_back({std::string(begin.data(), begin.size()),
+                            std::string(end.data(), end.size()), last_write_});
   IndexRangeDelete(begin, end);
   bytes_ += kRangeBytes + begin.size() + end.size();
 }
 
-// Adds [begin, end) to `parts_`. Shortens or removes the parts that it
-// overlaps.
+// Adds [begin, end) to `delete_fragments_`. Shortens or removes the parts that
+// it overlaps.
 void Changes::IndexRangeDelete(Slice begin, Slice end) {
-  auto part = parts_.lower_bound(begin);
-  if (part != parts_.begin()) --part;
-  while (part != parts_.end() && Slice(part->first) < end) {
-    const Part former = part->second;
+  auto part = delete_fragments_.lower_bound(begin);
+  if (part != delete_fragments_.begin()) --part;
+  while (part != delete_fragments_.end() && Slice(part->first) < end) {
+    const DeleteFragment former = part->second;
     if (Slice(former.end) <= begin) {
       ++part;
       continue;
@@ -135,15 +135,16 @@ void Changes::IndexRangeDelete(Slice begin, Slice end) {
       part->second.end.assign(begin.data(), begin.size());
       ++part;
     } else {
-      part = parts_.erase(part);
+      part = delete_fragments_.erase(part);
     }
     if (end < Slice(former.end)) {
-      parts_.emplace(std::string(end.data(), end.size()), former);
+      delete_fragments_.emplace(std::string(end.data(), end.size()), former);
       break;
     }
   }
-  parts_.insert_or_assign(std::string(begin.data(), begin.size()),
-                          Part{std::string(end.data(), end.size()), last_});
+  delete_fragments_.insert_or_assign(
+      std::string(begin.data(), begin.size()),
+      DeleteFragment{std::string(end.data(), end.size()), last_write_});
 }
 
 // ---- reads ----
@@ -166,7 +167,7 @@ Changes::Item* Changes::Seek(Slice key, Item** before) const {
   return at->next();
 }
 
-const Changes::Item* Changes::Before(const Slice* key) const {
+const Changes::Item* Changes::LastItemBefore(const Slice* key) const {
   Item* at = head_;
   for (int h = kMaxHeight - 1; h >= 0; --h) {
     Item* next = at->links()[h];
@@ -178,42 +179,48 @@ const Changes::Item* Changes::Before(const Slice* key) const {
   return at == head_ ? nullptr : at;
 }
 
-Changes::Deleted Changes::LastDelete(Slice key, WriteNumber at) const {
-  if (ranges_.empty()) return {};
-  if (at >= ranges_.back().stamp) {
-    auto part = parts_.upper_bound(key);
-    if (part == parts_.begin()) return {};
+Changes::CoveringDelete Changes::LastCoveringDelete(Slice key,
+                                                    WriteNumber at) const {
+  if (range_deletes_.empty()) return {};
+  if (at >= range_deletes_.back().write_number) {
+    auto part = delete_fragments_.upper_bound(key);
+    if (part == delete_fragments_.begin()) return {};
     --part;
     if (Slice(part->second.end) <= key) return {};
-    return {{part->first, part->second.end}, part->second.stamp};
+    return {{part->first, part->second.end}, part->second.write_number};
   }
-  for (auto range = ranges_.rbegin(); range != ranges_.rend(); ++range) {
-    if (range->stamp <= at && Slice(range->begin) <= key &&
+  for (auto range = range_deletes_.rbegin(); range != range_deletes_.rend();
+       ++range) {
+    if (range->write_number <= at && Slice(range->begin) <= key &&
         key < Slice(range->end)) {
-      return {{range->begin, range->end}, range->stamp};
+      return {{range->begin, range->end}, range->write_number};
     }
   }
   return {};
 }
 
-Changes::Found Changes::Search(Slice key, WriteNumber at, Slice* value) const {
+Changes::LookupResult Changes::Search(Slice key, WriteNumber at,
+                                      Slice* value) const {
   const Item* item = Seek(key, nullptr);
-  while (item != nullptr && item->stamp > at && item->key() == key) {
+  while (item != nullptr && item->write_number > at && item->key() == key) {
     item = item->next();
   }
-  const WriteNumber deleted = LastDelete(key, at).stamp;
-  if (item == nullptr || item->key() != key || item->stamp < deleted) {
-    return deleted > 0 ? Found::kDeleted : Found::kNothing;
+  const WriteNumber deleted = LastCoveringDelete(key, at).write_number;
+  if (item == nullptr || item->key() != key || item->write_number < deleted) {
+    return deleted > 0 ? LookupResult::kDeleted : LookupResult::kNothing;
   }
-  if (!item->put) return Found::kDeleted;
+  if (!item->put) return LookupResult::kDeleted;
   *value = item->value();
-  return Found::kPut;
+  return LookupResult::kPut;
 }
 
 void Changes::Cursor::SkipToVisible() {
-  while (item_ != nullptr && item_->stamp > at_) item_ = item_->next();
-  put_ = item_ != nullptr && item_->put &&
-         changes_->LastDelete(item_->key(), at_).stamp < item_->stamp;
+  while (item_ != nullptr && item_->write_number > visible_upto_)
+    item_ = item_->next();
+  put_ =
+      item_ != nullptr && item_->put &&
+      changes_->LastCoveringDelete(item_->key(), visible_upto_).write_number <
+          item_->write_number;
 }
 
 void Changes::Cursor::Next() {
@@ -225,21 +232,21 @@ void Changes::Cursor::Next() {
 }
 
 void Changes::Cursor::SeekBefore(const Slice* key) {
-  const Item* before = changes_->Before(key);
+  const Item* before = changes_->LastItemBefore(key);
   while (before != nullptr) {
     const Slice last = before->key();
     Seek(last);
     if (item_ != nullptr && item_->key() == last) return;
-    before = changes_->Before(&last);  // all its versions are too new
+    before = changes_->LastItemBefore(&last);  // all its versions are too new
   }
   item_ = nullptr;
 }
 
 // ---- listing all changes ----
 
-std::vector<RangeDelete> Changes::Ranges() const {
+std::vector<RangeDelete> Changes::RangeDeletes() const {
   std::vector<RangeDelete> ranges;
-  for (const auto& [begin, part] : parts_) {
+  for (const auto& [begin, part] : delete_fragments_) {
     if (!ranges.empty() && ranges.back().end == begin) {
       ranges.back().end = part.end;
     } else {
@@ -251,7 +258,7 @@ std::vector<RangeDelete> Changes::Ranges() const {
 
 std::vector<KeyChange> Changes::Keys() const {
   std::vector<KeyChange> keys;
-  Cursor cursor(this, last_);
+  Cursor cursor(this, last_write_);
   for (cursor.Seek(Slice()); cursor.valid(); cursor.Next()) {
     keys.push_back({cursor.key(), cursor.value(), cursor.put()});
   }

@@ -34,7 +34,7 @@ struct RangeDelete {
 class Changes {
  public:
   using WriteNumber = std::uint64_t;
-  enum class Found : std::uint8_t { kNothing, kPut, kDeleted };
+  enum class LookupResult : std::uint8_t { kNothing, kPut, kDeleted };
   class Cursor;
 
   Changes();
@@ -44,9 +44,9 @@ class Changes {
   void Apply(const WriteBatch& batch);
 
   // The newest change of `key` up to the stamp `at`.
-  Found Find(Slice key, WriteNumber at, Slice* value) const {
-    if (empty() || (ranges_.empty() && !FilterMayContain(key)))
-      return Found::kNothing;
+  LookupResult Find(Slice key, WriteNumber at, Slice* value) const {
+    if (empty() || (range_deletes_.empty() && !FilterMayContain(key)))
+      return LookupResult::kNothing;
     return Search(key, at, value);
   }
   // Returns the last range delete up to stamp `at` that contains `key`, or a
@@ -54,21 +54,22 @@ class Changes {
   // its keys. Valid until the next batch.
   std::optional<RangeDelete> CoveringRangeDelete(Slice key,
                                                  WriteNumber at) const {
-    const Deleted deleted = LastDelete(key, at);
-    return deleted.stamp == 0 ? std::nullopt
-                              : std::optional<RangeDelete>(deleted.range);
+    const CoveringDelete deleted = LastCoveringDelete(key, at);
+    return deleted.write_number == 0
+               ? std::nullopt
+               : std::optional<RangeDelete>(deleted.range);
   }
-  bool has_ranges() const { return !ranges_.empty(); }
+  bool has_range_deletes() const { return !range_deletes_.empty(); }
 
-  WriteNumber last() const { return last_; }
-  bool empty() const { return last_ == 0; }
+  WriteNumber last_write() const { return last_write_; }
+  bool empty() const { return last_write_ == 0; }
   std::size_t bytes() const { return bytes_; }
   // Keys that these changes put and did not delete.
   std::uint64_t live_keys() const { return live_keys_; }
 
   // These list all changes in key order. Apply the ranges first, which do not
   // overlap, and then the keys.
-  std::vector<RangeDelete> Ranges() const;
+  std::vector<RangeDelete> RangeDeletes() const;
   std::vector<KeyChange> Keys() const;
 
  private:
@@ -83,7 +84,7 @@ class Changes {
 
   // Followed in memory by `height` links, the key and the value.
   struct Item {
-    WriteNumber stamp;
+    WriteNumber write_number;
     std::uint64_t key_bytes;
     std::uint64_t value_bytes;
     std::uint32_t height;
@@ -99,31 +100,33 @@ class Changes {
       return {bytes() + key_bytes, std::size_t(value_bytes)};
     }
   };
-  struct RangeWrite {
+  struct RangeDeleteRecord {
     std::string begin;
     std::string end;
-    WriteNumber stamp;
+    WriteNumber write_number;
   };
 
   void AddKey(Slice key, Slice value, bool put);
-  void AddRange(Slice begin, Slice end);
+  void AddRangeDelete(Slice begin, Slice end);
   // The first item with a key >= `key`. The versions of a key are sorted newest
   // first. If `before` is not null, it receives the result's predecessor at
   // every height.
   Item* Seek(Slice key, Item** before) const;
   // The last item with a key < `*key`, or the last of all items if `key` is
   // null. Returns null if there is none.
-  const Item* Before(const Slice* key) const;
-  Found Search(Slice key, WriteNumber at, Slice* value) const;
+  const Item* LastItemBefore(const Slice* key) const;
+  LookupResult Search(Slice key, WriteNumber at, Slice* value) const;
   // The last range delete up to `at` that contains `key`; stamp 0: none.
-  struct Deleted {
+  struct CoveringDelete {
     RangeDelete range{};
-    WriteNumber stamp = 0;
+    WriteNumber write_number = 0;
   };
-  Deleted LastDelete(Slice key, WriteNumber at) const;
+  CoveringDelete LastCoveringDelete(Slice key, WriteNumber at) const;
   void IndexRangeDelete(Slice begin, Slice end);
   bool Visible(const Item& item) const {
-    return item.put && LastDelete(item.key(), last_).stamp < item.stamp;
+    return item.put &&
+           LastCoveringDelete(item.key(), last_write_).write_number <
+               item.write_number;
   }
   char* Allocate(std::size_t bytes);
   Item* NewItem(Slice key, Slice value, bool put, std::uint32_t height);
@@ -131,19 +134,20 @@ class Changes {
   void AddToFilter(Slice key);
 
   Item* head_ = nullptr;
-  WriteNumber last_ = 0;
+  WriteNumber last_write_ = 0;
   std::size_t bytes_ = 0;
   std::uint64_t live_keys_ = 0;
-  std::vector<RangeWrite> ranges_;  // in write order, for older readers
+  // In write order, for older readers.
+  std::vector<RangeDeleteRecord> range_deletes_;
   // The newest range delete of every key, as parts that do not overlap.
-  struct Part {
+  struct DeleteFragment {
     std::string end;
-    WriteNumber stamp;
+    WriteNumber write_number;
   };
-  StringMap<Part> parts_;              // by first key
-  std::vector<std::uint64_t> filter_;  // Bloom filter of the keys
+  StringMap<DeleteFragment> delete_fragments_;  // by first key
+  std::vector<std::uint64_t> filter_;           // Bloom filter of the keys
   std::vector<std::unique_ptr<char[]>> blocks_;
-  char* free_ = nullptr;
+  char* alloc_ptr_ = nullptr;
   std::size_t free_bytes_ = 0;
 };
 
@@ -151,7 +155,8 @@ class Changes {
 // delete) up to a stamp, with the newest change of each.
 class Changes::Cursor {
  public:
-  Cursor(const Changes* changes, WriteNumber at) : changes_(changes), at_(at) {}
+  Cursor(const Changes* changes, WriteNumber at)
+      : changes_(changes), visible_upto_(at) {}
   void Seek(Slice key) {
     item_ = changes_->Seek(key, nullptr);
     SkipToVisible();
@@ -173,7 +178,7 @@ class Changes::Cursor {
   void SkipToVisible();
 
   const Changes* const changes_;
-  const WriteNumber at_;
+  const WriteNumber visible_upto_;
   const Item* item_ = nullptr;
   bool put_ = false;
 };

@@ -9,8 +9,8 @@ namespace wringer::storage::btree {
 
 void TreeCursor::Reset() {
   valid_ = false;
-  leaves_ = 0;
-  ahead_bytes_ = 0;
+  leaves_since_seek_ = 0;
+  read_ahead_bytes_ = 0;
   path_.clear();
 }
 
@@ -33,7 +33,7 @@ absl::Status TreeCursor::Descend(NodePointer pointer, const Choose& choose) {
 
 absl::Status TreeCursor::Seek(Slice key) {
   Reset();
-  if (root_.none()) return absl::OkStatus();
+  if (root_.is_null()) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Descend(root_, [key](const Node& node) {
     return node.level() == 0 ? node.LowerBound(key) : node.ChildOf(key);
   }));
@@ -42,29 +42,31 @@ absl::Status TreeCursor::Seek(Slice key) {
 
 absl::Status TreeCursor::NextLeaf() {
   valid_ = false;
-  while (!path_.empty() && ++path_.back().at == path_.back().node->size()) {
+  while (!path_.empty() &&
+         ++path_.back().child_index == path_.back().node->size()) {
     path_.pop_back();
   }
   if (path_.empty()) return absl::OkStatus();
-  const Step& step = path_.back();
+  const PathEntry& step = path_.back();
   if (step.node->level() > 1) {
-    return Descend(step.node->ChildAt(step.at),
+    return Descend(step.node->ChildAt(step.child_index),
                    [](const Node&) { return std::size_t{0}; });
   }
-  if (++leaves_ >= kLeavesBeforeReadAhead) {
-    ahead_bytes_ =
-        std::clamp(2 * ahead_bytes_, 2 * store_->page_bytes(),
+  if (++leaves_since_seek_ >= kLeavesBeforeReadAhead) {
+    read_ahead_bytes_ =
+        std::clamp(2 * read_ahead_bytes_, 2 * store_->page_bytes(),
                    std::max(kMaxReadAheadBytes, 2 * store_->page_bytes()));
   }
-  WR_ASSIGN_OR_RETURN(NodeRef leaf, store_->LoadWithReadAhead(
-                                        *step.node, step.at, ahead_bytes_));
+  WR_ASSIGN_OR_RETURN(NodeRef leaf,
+                      store_->LoadWithReadAhead(*step.node, step.child_index,
+                                                read_ahead_bytes_));
   EnterLeaf(std::move(leaf), 0);
   return absl::OkStatus();
 }
 
 absl::Status TreeCursor::SeekBefore(const Slice* key) {
   Reset();
-  if (root_.none()) return absl::OkStatus();
+  if (root_.is_null()) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Descend(root_, [key](const Node& node) {
     if (key == nullptr) return node.size() - 1;
     // If no key in the leaf is smaller, the index wraps and is outside the
@@ -83,10 +85,10 @@ absl::Status TreeCursor::Prev() {
 
 absl::Status TreeCursor::PrevLeaf() {
   valid_ = false;
-  while (!path_.empty() && path_.back().at == 0) path_.pop_back();
+  while (!path_.empty() && path_.back().child_index == 0) path_.pop_back();
   if (path_.empty()) return absl::OkStatus();
-  Step& step = path_.back();
-  return Descend(step.node->ChildAt(--step.at),
+  PathEntry& step = path_.back();
+  return Descend(step.node->ChildAt(--step.child_index),
                  [](const Node& node) { return node.size() - 1; });
 }
 

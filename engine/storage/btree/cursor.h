@@ -50,9 +50,9 @@ class TreeCursor {
   const Value& value() const { return value_; }
 
  private:
-  struct Step {
+  struct PathEntry {
     NodeRef node;
-    std::size_t at;
+    std::size_t child_index;
   };
   static constexpr std::size_t kMaxReadAheadBytes = 256 << 10;
   // Short scans read one leaf at a time. A scan reads ahead once it has moved
@@ -76,9 +76,9 @@ class TreeCursor {
 
   PageStore* const store_;
   const NodePointer root_;
-  std::size_t leaves_ = 0;  // leaves entered since the last Seek
-  std::size_t ahead_bytes_ = 0;
-  std::vector<Step> path_;  // inner nodes, from the root down
+  std::size_t leaves_since_seek_ = 0;  // leaves entered since the last Seek
+  std::size_t read_ahead_bytes_ = 0;
+  std::vector<PathEntry> path_;  // inner nodes, from the root down
   NodeRef leaf_;
   std::size_t at_ = 0;  // index in the leaf
   bool valid_ = false;

@@ -30,8 +30,8 @@ namespace wringer::storage::btree {
 
 // Consecutive pages of the file.
 struct Extent {
-  std::uint32_t page = 0;
-  std::uint32_t pages = 0;
+  std::uint32_t first_page = 0;
+  std::uint32_t page_count = 0;
   friend bool operator==(const Extent&, const Extent&) = default;
 };
 
@@ -39,18 +39,18 @@ inline constexpr std::size_t kPointerBytes = 16;
 inline constexpr int kMaxLevel = 31;
 inline constexpr std::uint32_t kMaxNodePages = (1u << 18) - 1;
 
-// The location of a node. `page` 0 means no node, since the file header is
-// there.
+// The location of a node. `first_page` 0 means no node, since the file header
+// is there.
 struct NodePointer {
   std::uint32_t page = 0;
   std::uint32_t crc = 0;
-  std::uint32_t pages = 0;
-  int level = 0;              // 0: a leaf
-  bool values = false;        // the subtree has values in separate pages
-  std::uint64_t entries = 0;  // keys in the subtree
+  std::uint32_t page_count = 0;
+  int level = 0;                     // 0: a leaf
+  bool has_overflow_values = false;  // the subtree has values in separate pages
+  std::uint64_t entries = 0;         // keys in the subtree
 
-  bool none() const { return page == 0; }
-  Extent extent() const { return {page, pages}; }
+  bool is_null() const { return page == 0; }
+  Extent extent() const { return {page, page_count}; }
   friend bool operator==(const NodePointer&, const NodePointer&) = default;
 };
 
@@ -58,25 +58,26 @@ struct NodePointer {
 void EncodePointer(const NodePointer& pointer, char* out);
 NodePointer DecodePointer(const char* bytes);
 
-inline constexpr std::size_t kSlotBytes = 4096;
-inline constexpr std::size_t kSlots = 2;
+inline constexpr std::size_t kHeaderSlotBytes = 4096;
+inline constexpr std::size_t kHeaderSlots = 2;
 
 // The file header, which describes one durable state of the engine.
 struct FileHeader {
   std::uint32_t page_bytes = 0;
-  std::uint64_t transaction = 0;  // counts the headers written
-  std::uint64_t generation = 0;   // generation of the journal
-  SequenceNumber sequence{};      // the last batch in the tree
-  std::uint64_t journal = 0;      // id of the journal; 0: none
+  std::uint64_t commit_number = 0;  // counts the headers written
+  std::uint64_t generation = 0;     // generation of the journal
+  SequenceNumber sequence{};        // the last batch in the tree
+  std::uint64_t journal_id = 0;     // id of the journal; 0: none
   NodePointer root{};
   std::uint64_t live_bytes = 0;
-  std::uint32_t chunks = 0;     // chunks of the page map (page_map.h)
-  std::uint32_t directory = 0;  // first page of the list of these chunks
-  std::uint32_t directory_crc = 0;
+  std::uint32_t map_chunk_count = 0;  // chunks of the page map (page_map.h)
+  // First page of the list of these chunks.
+  std::uint32_t map_directory_page = 0;
+  std::uint32_t map_directory_crc = 0;
   friend bool operator==(const FileHeader&, const FileHeader&) = default;
 };
 
-// Returns kSlotBytes bytes.
+// Returns kHeaderSlotBytes bytes.
 std::string EncodeFileHeader(const FileHeader& head);
 // False for anything that EncodeFileHeader did not write.
 bool DecodeFileHeader(Slice slot, FileHeader* head);

@@ -9,7 +9,7 @@
 namespace wringer::storage::btree {
 
 absl::StatusOr<NodePointer> Merge::Run(const NodePointer& root) {
-  if (root.none()) {
+  if (root.is_null()) {
     WR_RETURN_IF_ERROR(AddKeysBelow(std::nullopt));
   } else {
     WR_RETURN_IF_ERROR(Visit(root, Slice(), std::nullopt));
@@ -20,16 +20,16 @@ absl::StatusOr<NodePointer> Merge::Run(const NodePointer& root) {
 }
 
 absl::Status Merge::Visit(const NodePointer& tree, Slice begin, Bound end) {
-  while (!ranges_.empty() && ranges_.front().end <= begin) {
-    ranges_.remove_prefix(1);
+  while (!range_deletes_.empty() && range_deletes_.front().end <= begin) {
+    range_deletes_.remove_prefix(1);
   }
   const auto starts_below_end = [&end](Slice key) {
     return !end.has_value() || key < *end;
   };
   const bool range =
-      !ranges_.empty() && starts_below_end(ranges_.front().begin);
-  if (range && end.has_value() && ranges_.front().begin <= begin &&
-      *end <= ranges_.front().end) {
+      !range_deletes_.empty() && starts_below_end(range_deletes_.front().begin);
+  if (range && end.has_value() && range_deletes_.front().begin <= begin &&
+      *end <= range_deletes_.front().end) {
     edit_->RemoveSubtree(tree);
     return AddKeysBelow(end);
   }
@@ -65,7 +65,7 @@ absl::Status Merge::VisitLeaf(const Node& leaf, Bound end) {
     const Value value = leaf.ValueAt(i);
     // If the key has a new value, the next call of AddKeysBelow adds it.
     const bool changed = !keys_.empty() && keys_.front().key == key;
-    if (changed || Deleted(key)) {
+    if (changed || IsRangeDeleted(key)) {
       AccountForRemoval(key, value);
     } else {
       WR_RETURN_IF_ERROR(builder_.Add(key, value));
@@ -79,22 +79,23 @@ absl::Status Merge::AddKeysBelow(Bound end) {
     const KeyChange& change = keys_.front();
     keys_.remove_prefix(1);
     if (!change.put) continue;
-    edit_->live_bytes +=
+    edit_->live_bytes_delta +=
         static_cast<std::int64_t>(change.key.size() + change.value.size());
     WR_RETURN_IF_ERROR(builder_.Add(change.key, change.value));
   }
   return absl::OkStatus();
 }
 
-bool Merge::Deleted(Slice key) {
-  while (!ranges_.empty() && ranges_.front().end <= key) {
-    ranges_.remove_prefix(1);
+bool Merge::IsRangeDeleted(Slice key) {
+  while (!range_deletes_.empty() && range_deletes_.front().end <= key) {
+    range_deletes_.remove_prefix(1);
   }
-  return !ranges_.empty() && ranges_.front().begin <= key;
+  return !range_deletes_.empty() && range_deletes_.front().begin <= key;
 }
 
 void Merge::AccountForRemoval(Slice key, const Value& value) {
-  edit_->live_bytes -= static_cast<std::int64_t>(key.size() + value.length);
+  edit_->live_bytes_delta -=
+      static_cast<std::int64_t>(key.size() + value.length);
   if (value.overflow) edit_->Remove(store_->ExtentOf(value));
 }
 

@@ -30,28 +30,29 @@ class Merge {
       : store_(store),
         edit_(edit),
         builder_(edit, store->page_bytes()),
-        ranges_(ranges),
+        range_deletes_(ranges),
         keys_(keys) {}
 
   // Returns the root of the new tree, whose pages are all written. May yield.
   absl::StatusOr<NodePointer> Run(const NodePointer& root);
 
+  // nullopt: above all keys.
  private:
-  using Bound = std::optional<Slice>;  // nullopt: above all keys
+  using Bound = std::optional<Slice>;
 
   // The subtree holds the keys from `begin` up to `end`, excluded.
   absl::Status Visit(const NodePointer& tree, Slice begin, Bound end);
   absl::Status VisitChildren(const Node& node, Slice begin, Bound end);
   absl::Status VisitLeaf(const Node& leaf, Bound end);
   absl::Status AddKeysBelow(Bound end);
-  bool Deleted(Slice key);
+  bool IsRangeDeleted(Slice key);
   void AccountForRemoval(Slice key, const Value& value);
 
   PageStore* const store_;
   Edit* const edit_;
   TreeBuilder builder_;
   // The changes that are not merged yet.
-  absl::Span<const RangeDelete> ranges_;
+  absl::Span<const RangeDelete> range_deletes_;
   absl::Span<const KeyChange> keys_;
 };
 

@@ -57,7 +57,7 @@ int CompareWithPrefix(Slice key, Slice prefix) {
 
 }  // namespace
 
-std::size_t SharedPrefix(Slice a, Slice b) {
+std::size_t SharedPrefixLength(Slice a, Slice b) {
   const std::size_t limit = std::min(a.size(), b.size());
   std::size_t n = 0;
   while (n < limit && a[n] == b[n]) ++n;
@@ -99,7 +99,7 @@ bool Node::CheckCells(std::size_t used) const {
   Slice last;
   std::uint32_t last_head = 0;
   for (std::size_t i = 0; i < size_; ++i) {
-    const std::size_t offset = Word(offsets(), i);
+    const std::size_t offset = WordAt(offsets(), i);
     if (offset < begin || offset > used) return false;
     std::uint64_t key_bytes = 0;
     std::uint64_t tag = 0;
@@ -111,7 +111,7 @@ bool Node::CheckCells(std::size_t used) const {
     if (key_bytes > room || value_bytes > room - key_bytes) return false;
     const Slice suffix(at, key_bytes);
     const std::uint32_t head = HeadOf(suffix);
-    if (head != Word(heads(), i)) return false;
+    if (head != WordAt(key_heads(), i)) return false;
     const bool ordered =
         i <= first || last_head < head || (last_head == head && last < suffix);
     if (!ordered || (i < first && !suffix.empty())) return false;
@@ -124,7 +124,7 @@ bool Node::CheckCells(std::size_t used) const {
 bool Node::CheckChildren() const {
   for (std::size_t i = 0; i < size_; ++i) {
     const NodePointer child = ChildAt(i);
-    if (child.none() || child.pages == 0 || child.level != level_ - 1) {
+    if (child.is_null() || child.page_count == 0 || child.level != level_ - 1) {
       return false;
     }
   }
@@ -132,9 +132,9 @@ bool Node::CheckChildren() const {
 }
 
 std::size_t Node::ValueOffset(std::size_t i) const {
-  const char* at = image_ + Word(offsets(), i);
-  const std::uint64_t key_bytes = Varint(&at);
-  Varint(&at);
+  const char* at = image_ + WordAt(offsets(), i);
+  const std::uint64_t key_bytes = ReadVarint(&at);
+  ReadVarint(&at);
   return std::size_t(at - image_) + key_bytes;
 }
 
@@ -144,15 +144,15 @@ std::size_t Node::LowerBoundOfSuffix(Slice suffix, std::size_t from) const {
   // Binary search without branches on the keys, which the CPU would mispredict.
   for (std::size_t n = size_ - from; n > 0;) {
     const std::size_t half = n / 2;
-    const bool below = Word(heads(), at + half) < head;
+    const bool below = WordAt(key_heads(), at + half) < head;
     at = below ? at + half + 1 : at;
     n = below ? n - half - 1 : half;
   }
-  if (at == size_ || Word(heads(), at) != head) return at;
+  if (at == size_ || WordAt(key_heads(), at) != head) return at;
   std::size_t end = size_;
   while (at < end) {
     const std::size_t middle = (at + end) / 2;
-    if (Word(heads(), middle) == head && Suffix(middle) < suffix) {
+    if (WordAt(key_heads(), middle) == head && Suffix(middle) < suffix) {
       at = middle + 1;
     } else {
       end = middle;
@@ -200,7 +200,7 @@ std::string EncodeNode(int level, absl::Span<const Entry> entries,
   Slice prefix;
   if (first < entries.size()) {
     prefix = entries[first].key;
-    prefix = prefix.substr(0, SharedPrefix(prefix, entries.back().key));
+    prefix = prefix.substr(0, SharedPrefixLength(prefix, entries.back().key));
   }
   const std::size_t fixed = level == 0 ? 8 : 8 + kPointerBytes;
   const std::size_t n = entries.size();

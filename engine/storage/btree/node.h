@@ -63,9 +63,9 @@ class Node {
   Slice prefix() const { return {image_ + kNodeHeaderBytes, prefix_bytes_}; }
   // The key of entry `i` without the prefix.
   Slice Suffix(std::size_t i) const {
-    const char* at = image_ + Word(offsets(), i);
-    const std::size_t bytes = Varint(&at);
-    if (level_ == 0) Varint(&at);
+    const char* at = image_ + WordAt(offsets(), i);
+    const std::size_t bytes = ReadVarint(&at);
+    if (level_ == 0) ReadVarint(&at);
     return {at, bytes};
   }
   void KeyAt(std::size_t i, std::string* key) const {
@@ -82,9 +82,9 @@ class Node {
   }
   // The key without the prefix, and the value. REQUIRES: a leaf.
   void CellAt(std::size_t i, Slice* suffix, Value* value) const {
-    const char* at = image_ + Word(offsets(), i);
-    const std::size_t key_bytes = Varint(&at);
-    const std::uint64_t tag = Varint(&at);
+    const char* at = image_ + WordAt(offsets(), i);
+    const std::size_t key_bytes = ReadVarint(&at);
+    const std::uint64_t tag = ReadVarint(&at);
     *suffix = {at, key_bytes};
     at += key_bytes;
     value->length = tag >> 1;
@@ -93,8 +93,8 @@ class Node {
       value->bytes = {at, value->length};
       return;
     }
-    value->page = Word(at, 0);
-    value->crc = Word(at, 1);
+    value->page = WordAt(at, 0);
+    value->crc = WordAt(at, 1);
   }
   // REQUIRES: an inner node.
   NodePointer ChildAt(std::size_t i) const {
@@ -116,17 +116,17 @@ class Node {
   std::size_t ChildOf(Slice key) const;
 
  private:
-  const char* heads() const {
+  const char* key_heads() const {
     return image_ + kNodeHeaderBytes + prefix_bytes_;
   }
-  const char* offsets() const { return heads() + 4 * size_; }
-  const char* children() const { return heads() + 8 * size_; }
-  static std::uint32_t Word(const char* words, std::size_t i) {
+  const char* offsets() const { return key_heads() + 4 * size_; }
+  const char* children() const { return key_heads() + 8 * size_; }
+  static std::uint32_t WordAt(const char* words, std::size_t i) {
     std::uint32_t word = 0;
     std::memcpy(&word, words + 4 * i, 4);
     return word;
   }
-  static std::uint64_t Varint(const char** at) {
+  static std::uint64_t ReadVarint(const char** at) {
     auto byte = static_cast<std::uint8_t>(*(*at)++);
     if (byte < 0x80) [[likely]] {
       return byte;
@@ -150,7 +150,7 @@ class Node {
   int level_ = 0;
 };
 
-std::size_t SharedPrefix(Slice a, Slice b);
+std::size_t SharedPrefixLength(Slice a, Slice b);
 
 // Upper bound of an entry's size in a node; assumes no shared key prefix.
 std::size_t EntryBytes(int level, const Entry& entry);

@@ -29,8 +29,8 @@ std::unique_ptr<Frame> NodeCache::NewFrame(const NodePointer& pointer,
 NodeRef NodeCache::InsertIfAdmitted(const NodePointer& pointer,
                                     std::string image) {
   const std::uint64_t key = std::uint64_t{pointer.page} << 32 | pointer.crc;
-  if (missed_.RecordMiss(key) ||
-      bytes_ + image.size() + kFrameBytes < budget_) {
+  if (recent_misses_.RecordMiss(key) ||
+      bytes_ + image.size() + kFrameBytes < capacity_bytes_) {
     return Insert(pointer, std::move(image), /*used=*/false);
   }
   std::unique_ptr<Frame> frame = NewFrame(pointer, std::move(image));
@@ -50,19 +50,19 @@ NodeRef NodeCache::Insert(const NodePointer& pointer, std::string image,
     break;
   }
   Frame* const frame = owned.release();
-  frame->used = used;
+  frame->referenced = used;
   frame->clock_index = clock_.size();
   bytes_ += frame->image.size() + kFrameBytes;
   clock_.push_back(frame);
-  if (clock_.size() > buckets_.size()) Grow();
+  if (clock_.size() > buckets_.size()) GrowBuckets();
   Frame** const bucket = BucketOf(frame->page);
   frame->next = std::exchange(*bucket, frame);
   NodeRef ref(frame);
-  Shrink();
+  EvictToBudget();
   return ref;
 }
 
-void NodeCache::Grow() {
+void NodeCache::GrowBuckets() {
   std::vector<Frame*> former(buckets_.size() * 4);
   former.swap(buckets_);
   for (Frame* frame : former) {
@@ -94,14 +94,14 @@ void NodeCache::Recycle(Frame* frame) {
   }
 }
 
-void NodeCache::Shrink() {
-  // Visit each frame about twice: the first visit may only clear `used`.
-  for (std::size_t steps = 2 * clock_.size(); bytes_ > budget_ && steps > 0;
-       --steps) {
+void NodeCache::EvictToBudget() {
+  // Visit each frame about twice: the first visit may only clear `referenced`.
+  for (std::size_t steps = 2 * clock_.size();
+       bytes_ > capacity_bytes_ && steps > 0; --steps) {
     if (hand_ >= clock_.size()) hand_ = 0;
     Frame* const frame = clock_[hand_];
-    if (frame->pins > 0 || frame->used) {
-      frame->used = false;
+    if (frame->pins > 0 || frame->referenced) {
+      frame->referenced = false;
       ++hand_;
     } else {
       Drop(frame);

@@ -31,7 +31,7 @@ struct alignas(64) Frame {
   std::uint32_t crc = 0;
   Frame* next = nullptr;  // next frame in the hash bucket
   std::uint32_t pins = 0;
-  bool used = false;            // used since the CLOCK hand passed
+  bool referenced = false;      // used since the CLOCK hand passed
   bool cached = true;           // false: freed when it is unpinned
   std::size_t clock_index = 0;  // index in `clock_`
   std::string image;
@@ -61,7 +61,9 @@ class NodeRef {
 class NodeCache {
  public:
   explicit NodeCache(std::size_t budget)
-      : budget_(budget), buckets_(16), missed_(budget / kTypicalNodeBytes) {}
+      : capacity_bytes_(budget),
+        buckets_(16),
+        recent_misses_(budget / kTypicalNodeBytes) {}
   ~NodeCache();
   NodeCache(const NodeCache&) = delete;
   NodeCache& operator=(const NodeCache&) = delete;
@@ -74,7 +76,7 @@ class NodeCache {
       frame = frame->next;
     }
     if (frame == nullptr || frame->crc != pointer.crc) return nullptr;
-    frame->used = true;
+    frame->referenced = true;
     return frame;
   }
   // Caches a node, replacing the former node of its page. Returns an empty
@@ -92,8 +94,9 @@ class NodeCache {
     return spares_.empty() ? std::string() : std::move(spares_.back()->image);
   }
 
+  // Memory without the image.
  private:
-  static constexpr std::size_t kFrameBytes = 200;  // memory without the image
+  static constexpr std::size_t kFrameBytes = 200;
   static constexpr std::size_t kTypicalNodeBytes = 4 << 10;
   static constexpr std::size_t kMaxSpares = 8;
   static constexpr std::size_t kMaxSpareBytes = 64 << 10;
@@ -104,16 +107,16 @@ class NodeCache {
   // Null if `image` is not a node.
   std::unique_ptr<Frame> NewFrame(const NodePointer& pointer,
                                   std::string image);
-  void Grow();
+  void GrowBuckets();
   void Drop(Frame* frame);
-  void Shrink();
+  void EvictToBudget();
 
-  const std::size_t budget_;
+  const std::size_t capacity_bytes_;
   std::vector<Frame*> buckets_;  // the size is a power of two
   std::vector<Frame*> clock_;
   std::size_t hand_ = 0;
   std::size_t bytes_ = 0;
-  RecentMisses missed_;
+  RecentMisses recent_misses_;
   std::vector<std::unique_ptr<Frame>> spares_;  // for reuse
 };
 

@@ -39,7 +39,7 @@ class PageMap {
 
   // Takes the lowest consecutive free pages below page `limit`. Pages after
   // end() count as free. Returns an extent without pages if there are none.
-  Extent Take(std::uint32_t pages, std::uint32_t limit = kNoLimit);
+  Extent Allocate(std::uint32_t pages, std::uint32_t limit = kNoLimit);
   // Takes these pages. False if they are not all free.
   bool AllocateExactly(const Extent& extent);
   // Frees pages that were never part of a tree.
@@ -47,7 +47,7 @@ class PageMap {
 
   // Adds pages that were taken to the tree. `version` is the first version that
   // has them.
-  void Add(const Extent& extent, std::uint64_t version);
+  void AddToTree(const Extent& extent, std::uint64_t version);
   // Removes pages from the tree. `version` is the first version that lacks
   // them.
   void Retire(const Extent& extent, std::uint64_t version);
@@ -68,17 +68,23 @@ class PageMap {
 
   // The page after the last one that is not free.
   std::uint32_t end() const { return end_; }
-  std::uint32_t free_pages() const { return end_ - first_ - taken_pages_; }
-  std::uint32_t taken_pages() const { return taken_pages_; }
+  std::uint32_t free_pages() const {
+    return end_ - first_data_page_ - allocated_pages_;
+  }
+  std::uint32_t allocated_pages() const { return allocated_pages_; }
   std::uint32_t tree_pages() const { return tree_pages_; }
-  bool taken(std::uint32_t page) const { return Test(taken_, page); }
-  bool in_tree(std::uint32_t page) const { return Test(tree_, page); }
+  bool is_allocated(std::uint32_t page) const {
+    return Test(allocated_bits_, page);
+  }
+  bool in_tree(std::uint32_t page) const { return Test(in_tree_bits_, page); }
 
   // ---- the form on disk ----
-  std::size_t chunks() const { return (tree_.size() + words_ - 1) / words_; }
+  std::size_t chunks() const {
+    return (in_tree_bits_.size() + words_per_chunk_ - 1) / words_per_chunk_;
+  }
   std::string Chunk(std::size_t chunk) const;
-  bool changed(std::size_t chunk) const {
-    return chunk >= changed_.size() || changed_[chunk];
+  bool is_chunk_dirty(std::size_t chunk) const {
+    return chunk >= dirty_chunks_.size() || dirty_chunks_[chunk];
   }
   void MarkClean(std::size_t chunk);
   // Loads the next chunk into a map that began empty. False if `bytes` is not a
@@ -101,28 +107,28 @@ class PageMap {
     std::uint64_t until;
     Extent extent;
   };
-  struct Pinned {
+  struct PinnedVersion {
     std::uint32_t pins = 0;
     // Removed pages that this version uses, and no older pinned version does.
-    std::vector<RetiredExtent> left;
+    std::vector<RetiredExtent> retired_extents;
   };
   void FreeUnlessPinned(const RetiredExtent& left);
 
-  const std::uint32_t first_;
-  const std::size_t words_;  // 64-bit words per chunk
-  Bits taken_;
-  Bits tree_;
-  std::vector<bool> changed_;
+  const std::uint32_t first_data_page_;
+  const std::size_t words_per_chunk_;  // 64-bit words per chunk
+  Bits allocated_bits_;
+  Bits in_tree_bits_;
+  std::vector<bool> dirty_chunks_;
   std::uint32_t end_;
-  std::uint32_t taken_pages_ = 0;  // without the pages of the header
+  std::uint32_t allocated_pages_ = 0;  // without the pages of the header
   std::uint32_t tree_pages_ = 0;
   std::uint32_t lowest_free_;  // no free page is below this one
 
-  std::map<std::uint64_t, Pinned> pinned_;  // by version
+  std::map<std::uint64_t, PinnedVersion> pinned_;  // by version
   // For each extent of the tree, by its first page: the first version that uses
   // it. An extent that is missing here is in all pinned versions.
   absl::flat_hash_map<std::uint32_t, std::uint64_t> first_version_;
-  std::uint64_t newest_ = 0;  // the newest version in first_version_
+  std::uint64_t newest_version_ = 0;  // the newest version in first_version_
 };
 
 }  // namespace wringer::storage::btree

@@ -18,9 +18,9 @@ namespace {
 constexpr std::size_t kWriteBufferBytes = 64 << 10;
 constexpr char kFileName[] = "/tree";
 
-std::uint32_t FirstPage(std::size_t page_bytes) {
-  return static_cast<std::uint32_t>((kSlots * kSlotBytes + page_bytes - 1) /
-                                    page_bytes);
+std::uint32_t FirstDataPage(std::size_t page_bytes) {
+  return static_cast<std::uint32_t>(
+      (kHeaderSlots * kHeaderSlotBytes + page_bytes - 1) / page_bytes);
 }
 
 }  // namespace
@@ -28,7 +28,7 @@ std::uint32_t FirstPage(std::size_t page_bytes) {
 absl::Status PageCorruptionError(const Extent& extent, Slice what) {
   WR_MARK(kBtreePageDamaged);
   return absl::DataLossError(
-      absl::StrCat("page ", extent.page, " of the B-tree file: ", what));
+      absl::StrCat("page ", extent.first_page, " of the B-tree file: ", what));
 }
 
 PageStore::PageStore(const Options& options, std::string directory,
@@ -68,7 +68,7 @@ absl::Status PageStore::Open(FileHeader* head) {
     // The file was created without direct I/O, with pages too small for it.
     WR_ASSIGN_OR_RETURN(file_, env_->files->Open(directory_ + kFileName, {}));
   }
-  map_ = std::make_unique<PageMap>(FirstPage(page_bytes_), page_bytes_);
+  map_ = std::make_unique<PageMap>(FirstDataPage(page_bytes_), page_bytes_);
   map_->Pin(durable_version_);
   cache_ = std::make_unique<NodeCache>(options_.cache_bytes);
   file_->Advise(env::Advice::kRandom);
@@ -85,26 +85,26 @@ absl::Status PageStore::Create() {
                                            .truncate = true,
                                            .direct = options_.direct_io}));
   const std::string slot = EncodeFileHeader(
-      {.page_bytes = std::uint32_t(page_bytes_), .transaction = 1});
+      {.page_bytes = std::uint32_t(page_bytes_), .commit_number = 1});
   WR_RETURN_IF_ERROR(Write(0, slot));
-  WR_RETURN_IF_ERROR(Write(kSlotBytes, slot));
+  WR_RETURN_IF_ERROR(Write(kHeaderSlotBytes, slot));
   WR_RETURN_IF_ERROR(file_->Sync());
   return env_->files->Rename(temporary, directory_ + kFileName);
 }
 
 absl::Status PageStore::ReadHeader(FileHeader* head) {
-  std::string slots[kSlots];
-  FileHeader heads[kSlots];
+  std::string slots[kHeaderSlots];
+  FileHeader heads[kHeaderSlots];
   // Reads both slots. For each slot, keeps the newest header seen so far.
   const auto read_slots = [&]() -> absl::Status {
-    for (std::size_t i = 0; i < kSlots; ++i) {
+    for (std::size_t i = 0; i < kHeaderSlots; ++i) {
       std::string slot;
       FileHeader found;
       const absl::Status read =
-          file_->ReadAt(i * kSlotBytes, kSlotBytes, &slot);
+          file_->ReadAt(i * kHeaderSlotBytes, kHeaderSlotBytes, &slot);
       if (!read.ok() && !absl::IsDataLoss(read)) return read;
       if (read.ok() && DecodeFileHeader(slot, &found) &&
-          found.transaction > heads[i].transaction) {
+          found.commit_number > heads[i].commit_number) {
         heads[i] = found;
         slots[i] = std::move(slot);
       }
@@ -114,22 +114,22 @@ absl::Status PageStore::ReadHeader(FileHeader* head) {
   WR_RETURN_IF_ERROR(read_slots());
   // A faulty read can hide the newest header, and the repair would overwrite
   // it. So drop the page cache and read again.
-  if (heads[0] != heads[1] || heads[0].transaction == 0) {
+  if (heads[0] != heads[1] || heads[0].commit_number == 0) {
     file_->Advise(env::Advice::kDontNeed);
     WR_RETURN_IF_ERROR(read_slots());
   }
   const std::size_t newest =
-      heads[1].transaction > heads[0].transaction ? 1 : 0;
+      heads[1].commit_number > heads[0].commit_number ? 1 : 0;
   *head = heads[newest];
-  transaction_ = head->transaction;
-  if (transaction_ == 0) {
+  commit_number_ = head->commit_number;
+  if (commit_number_ == 0) {
     return absl::DataLossError("both headers of the B-tree file are corrupt");
   }
   // Equal slots need no repair: the second slot is written only after the first
   // is durable.
   if (heads[0] == heads[1]) return absl::OkStatus();
   const bool one_is_corrupt =
-      std::min(heads[0].transaction, heads[1].transaction) == 0;
+      std::min(heads[0].commit_number, heads[1].commit_number) == 0;
   return RepairHeader(slots[newest], one_is_corrupt);
 }
 
@@ -139,8 +139,10 @@ absl::Status PageStore::ReadHeader(FileHeader* head) {
 // header is written again.
 absl::Status PageStore::RepairHeader(const std::string& slot,
                                      bool one_is_corrupt) {
-  const std::uint64_t owner_cache = transaction_ % kSlots * kSlotBytes;
-  const std::uint64_t other = (transaction_ + 1) % kSlots * kSlotBytes;
+  const std::uint64_t owner_cache =
+      commit_number_ % kHeaderSlots * kHeaderSlotBytes;
+  const std::uint64_t other =
+      (commit_number_ + 1) % kHeaderSlots * kHeaderSlotBytes;
   const env::DeviceInfo device = env_->files->Device();
   const auto restore = [&](std::uint64_t at) {
     WR_RETURN_IF_ERROR(
@@ -157,17 +159,17 @@ absl::Status PageStore::RepairHeader(const std::string& slot,
 }
 
 absl::Status PageStore::ReadMap(const FileHeader& head) {
-  if (head.chunks == 0) return absl::OkStatus();
-  const std::size_t bytes = std::size_t{head.chunks} * 8;
+  if (head.map_chunk_count == 0) return absl::OkStatus();
+  const std::size_t bytes = std::size_t{head.map_chunk_count} * 8;
   directory_extent_ = {
-      head.directory,
+      head.map_directory_page,
       static_cast<std::uint32_t>((bytes + page_bytes_ - 1) / page_bytes_)};
   std::string list;
   WR_RETURN_IF_ERROR(
-      ReadChecked(directory_extent_, directory_extent_.pages * page_bytes_,
-                  head.directory_crc, "list of the page map", &list));
+      ReadChecked(directory_extent_, directory_extent_.page_count * page_bytes_,
+                  head.map_directory_crc, "list of the page map", &list));
   Reader r(list);
-  chunk_locations_.resize(head.chunks);
+  chunk_locations_.resize(head.map_chunk_count);
   std::string chunk;
   for (ChunkLocation& owner_cache : chunk_locations_) {
     owner_cache.page = r.U32();
@@ -191,8 +193,9 @@ absl::Status PageStore::ReadMap(const FileHeader& head) {
 // ---- file ----
 
 absl::Status PageStore::Read(const Extent& extent, std::string* out) {
-  const std::size_t bytes = extent.pages * page_bytes_;
-  WR_RETURN_IF_ERROR(file_->ReadAt(extent.page * page_bytes_, bytes, out));
+  const std::size_t bytes = extent.page_count * page_bytes_;
+  WR_RETURN_IF_ERROR(
+      file_->ReadAt(extent.first_page * page_bytes_, bytes, out));
   env_->cpu->Charge(cpu::Load(bytes));
   return out->size() == bytes
              ? absl::OkStatus()
@@ -247,10 +250,10 @@ absl::StatusOr<NodeRef> PageStore::LoadWithReadAhead(const Node& parent,
   std::vector<NodePointer> ahead;
   const std::size_t most =
       std::min<std::size_t>(bytes, options_.cache_bytes / 4) / page_bytes_;
-  while (++i < parent.size() && run.pages < most) {
+  while (++i < parent.size() && run.page_count < most) {
     const NodePointer next = parent.ChildAt(i);
-    if (next.page != run.page + run.pages) break;
-    run.pages += next.pages;
+    if (next.page != run.first_page + run.page_count) break;
+    run.page_count += next.page_count;
     ahead.push_back(next);
   }
   if (ahead.empty() || cache_->Find(wanted) != nullptr) return Load(wanted);
@@ -260,12 +263,12 @@ absl::StatusOr<NodeRef> PageStore::LoadWithReadAhead(const Node& parent,
   for (const NodePointer& next : ahead) {
     if (cache_->Find(next) != nullptr) continue;
     std::string image = cache_->SpareImage();
-    image.assign(images, (next.page - run.page) * page_bytes_,
-                 next.pages * page_bytes_);
+    image.assign(images, (next.page - run.first_page) * page_bytes_,
+                 next.page_count * page_bytes_);
     // If this page is corrupt, the cursor reports it when it gets there.
     ValidateNode(next, std::move(image), /*keep=*/true).status().IgnoreError();
   }
-  images.resize(wanted.pages * page_bytes_);
+  images.resize(wanted.page_count * page_bytes_);
   auto node = ValidateNode(wanted, std::move(images), /*keep=*/false);
   return IsCorruption(node) ? Load(wanted) : std::move(node);
 }
@@ -304,7 +307,7 @@ absl::Status PageStore::ReadValue(const Value& value, std::string* out) {
 // ---- versions ----
 
 void PageStore::Install(Edit* edit, std::uint64_t version) {
-  for (const Extent& extent : edit->added_) map_->Add(extent, version);
+  for (const Extent& extent : edit->added_) map_->AddToTree(extent, version);
   for (const Extent& extent : edit->removed_) map_->Retire(extent, version);
   edit->added_.clear();
 }
@@ -326,11 +329,11 @@ absl::Status PageStore::WriteMap(FileHeader* head,
   Writer w(&list);
   for (std::size_t i = 0; i < locations->size(); ++i) {
     ChunkLocation& owner_cache = (*locations)[i];
-    if (map_->changed(i) || i >= chunk_locations_.size() ||
+    if (map_->is_chunk_dirty(i) || i >= chunk_locations_.size() ||
         IsNearFileEnd(owner_cache.page)) {
       const std::string chunk = map_->Chunk(i);
-      taken->push_back(map_->Take(1));
-      owner_cache = {taken->back().page, Crc32c(chunk)};
+      taken->push_back(map_->Allocate(1));
+      owner_cache = {taken->back().first_page, Crc32c(chunk)};
       WR_RETURN_IF_ERROR(Write(owner_cache.page * page_bytes_, chunk));
     }
     w.U32(owner_cache.page);
@@ -338,25 +341,27 @@ absl::Status PageStore::WriteMap(FileHeader* head,
   }
   w.Flush();
   list.resize((list.size() + page_bytes_ - 1) / page_bytes_ * page_bytes_);
-  head->chunks = static_cast<std::uint32_t>(locations->size());
+  head->map_chunk_count = static_cast<std::uint32_t>(locations->size());
   if (list.empty()) return absl::OkStatus();
   taken->push_back(
-      map_->Take(static_cast<std::uint32_t>(list.size() / page_bytes_)));
-  head->directory = taken->back().page;
-  head->directory_crc = Crc32c(list);
-  return Write(head->directory * page_bytes_, list);
+      map_->Allocate(static_cast<std::uint32_t>(list.size() / page_bytes_)));
+  head->map_directory_page = taken->back().first_page;
+  head->map_directory_crc = Crc32c(list);
+  return Write(head->map_directory_page * page_bytes_, list);
 }
 
 absl::Status PageStore::WriteHeader(const FileHeader& head) {
   const std::string slot = EncodeFileHeader(head);
   // The pages must be durable before a header that leads to them.
   if (!WR_MUTANT(kBtreeHeadBeforePages)) WR_RETURN_IF_ERROR(Sync());
-  WR_RETURN_IF_ERROR(Write(head.transaction % kSlots * kSlotBytes, slot));
+  WR_RETURN_IF_ERROR(
+      Write(head.commit_number % kHeaderSlots * kHeaderSlotBytes, slot));
   WR_RETURN_IF_ERROR(Sync());
   // The copy must be durable too, before the journal or the log drops records.
   // Otherwise one bad sector could leave only the older head, and recovery from
   // that head needs the dropped records.
-  WR_RETURN_IF_ERROR(Write((head.transaction + 1) % kSlots * kSlotBytes, slot));
+  WR_RETURN_IF_ERROR(
+      Write((head.commit_number + 1) % kHeaderSlots * kHeaderSlotBytes, slot));
   return Sync();
 }
 
@@ -369,7 +374,7 @@ absl::Status PageStore::CommitVersion(FileHeader* head, std::uint64_t version) {
     return mapped;
   }
   head->page_bytes = static_cast<std::uint32_t>(page_bytes_);
-  head->transaction = ++transaction_;
+  head->commit_number = ++commit_number_;
   const absl::Status written = WriteHeader(*head);
   if (!written.ok()) {
     // Unsynced pages may be lost, and either head may survive.
@@ -383,7 +388,7 @@ absl::Status PageStore::CommitVersion(FileHeader* head, std::uint64_t version) {
       map_->Free({chunk_locations_[i].page, 1});
     }
   }
-  if (directory_extent_.pages > 0) map_->Free(directory_extent_);
+  if (directory_extent_.page_count > 0) map_->Free(directory_extent_);
   directory_extent_ = locations.empty() ? Extent{} : taken.back();
   chunk_locations_ = std::move(locations);
   map_->Pin(version);
@@ -419,24 +424,26 @@ absl::Status PageStore::VerifyHeader(DeviceFile* file,
   bool found = false;
   std::string bytes;
   // As at a boot, one readable slot is enough. The next head replaces both.
-  for (std::size_t i = 0; i < kSlots && !found; ++i) {
-    const absl::Status slot = file->ReadAt(i * kSlotBytes, kSlotBytes, &bytes);
+  for (std::size_t i = 0; i < kHeaderSlots && !found; ++i) {
+    const absl::Status slot =
+        file->ReadAt(i * kHeaderSlotBytes, kHeaderSlotBytes, &bytes);
     if (!slot.ok() && !absl::IsDataLoss(slot)) return slot;
-    *read += kSlotBytes;
+    *read += kHeaderSlotBytes;
     found = slot.ok() && DecodeFileHeader(bytes, &head) &&
-            head.transaction == transaction_;
+            head.commit_number == commit_number_;
   }
   if (!found) return PageCorruptionError({}, "both headers are corrupt");
   const auto verify = [&](const Extent& extent, std::uint32_t crc) {
-    const std::size_t size = extent.pages * page_bytes_;
+    const std::size_t size = extent.page_count * page_bytes_;
     *read += size;
-    WR_RETURN_IF_ERROR(file->ReadAt(extent.page * page_bytes_, size, &bytes));
+    WR_RETURN_IF_ERROR(
+        file->ReadAt(extent.first_page * page_bytes_, size, &bytes));
     return Crc32c(bytes) == crc
                ? absl::OkStatus()
                : PageCorruptionError(extent, "corrupt page map");
   };
   if (chunk_locations_.empty()) return absl::OkStatus();
-  WR_RETURN_IF_ERROR(verify(directory_extent_, head.directory_crc));
+  WR_RETURN_IF_ERROR(verify(directory_extent_, head.map_directory_crc));
   for (const ChunkLocation& owner_cache : chunk_locations_) {
     WR_RETURN_IF_ERROR(verify({owner_cache.page, 1}, owner_cache.crc));
   }
@@ -447,7 +454,8 @@ absl::Status PageStore::Shrink() {
   const std::uint64_t end = std::uint64_t{map_->end()} * page_bytes_;
   if (file_->Size() <= end) return absl::OkStatus();
   WR_MARK(kBtreeFileShrunk);
-  return file_->Truncate(std::max<std::uint64_t>(end, kSlots * kSlotBytes));
+  return file_->Truncate(
+      std::max<std::uint64_t>(end, kHeaderSlots * kHeaderSlotBytes));
 }
 
 // ---- new pages ----
@@ -463,7 +471,8 @@ absl::StatusOr<NodePointer> Edit::WriteNode(int level,
   NodePointer like{.level = level};
   for (const Entry& entry : entries) {
     like.entries += level == 0 ? 1 : entry.child.entries;
-    like.values |= level == 0 ? entry.value.overflow : entry.child.values;
+    like.has_overflow_values |=
+        level == 0 ? entry.value.overflow : entry.child.has_overflow_values;
   }
   return WriteImage(like, EncodeNode(level, entries, store_->page_bytes_));
 }
@@ -471,11 +480,12 @@ absl::StatusOr<NodePointer> Edit::WriteNode(int level,
 absl::StatusOr<NodePointer> Edit::WriteImage(NodePointer like,
                                              std::string image,
                                              std::uint32_t limit) {
-  like.pages = static_cast<std::uint32_t>(image.size() / store_->page_bytes_);
-  const Extent extent = store_->map_->Take(like.pages, limit);
-  if (extent.pages == 0) return NodePointer();
+  like.page_count =
+      static_cast<std::uint32_t>(image.size() / store_->page_bytes_);
+  const Extent extent = store_->map_->Allocate(like.page_count, limit);
+  if (extent.page_count == 0) return NodePointer();
   added_.push_back(extent);
-  like.page = extent.page;
+  like.page = extent.first_page;
   like.crc = Crc32c(image);
   WR_RETURN_IF_ERROR(Write(extent, image));
   const NodeRef node =
@@ -488,17 +498,17 @@ absl::StatusOr<bool> Edit::WriteValue(Slice bytes, Value* value,
                                       std::uint32_t limit) {
   *value = {.length = bytes.size(), .overflow = true, .crc = Crc32c(bytes)};
   const Extent extent =
-      store_->map_->Take(store_->ExtentOf(*value).pages, limit);
-  if (extent.pages == 0) return false;
+      store_->map_->Allocate(store_->ExtentOf(*value).page_count, limit);
+  if (extent.page_count == 0) return false;
   added_.push_back(extent);
-  value->page = extent.page;
+  value->page = extent.first_page;
   WR_RETURN_IF_ERROR(Write(extent, bytes));
   return true;
 }
 
 absl::Status Edit::Write(const Extent& extent, Slice image) {
-  const std::uint64_t offset = extent.page * store_->page_bytes_;
-  const std::size_t bytes = extent.pages * store_->page_bytes_;
+  const std::uint64_t offset = extent.first_page * store_->page_bytes_;
+  const std::size_t bytes = extent.page_count * store_->page_bytes_;
   if (offset != write_buffer_offset_ + write_buffer_.size() ||
       write_buffer_.size() + bytes > kWriteBufferBytes) {
     WR_RETURN_IF_ERROR(Flush());

@@ -145,7 +145,7 @@ class PageStore {
   std::vector<ChunkLocation> chunk_locations_;
   Extent directory_extent_;  // where the list `chunk_locations_` is stored
   std::uint64_t durable_version_ = 0;  // pinned: recovery needs its pages
-  std::uint64_t transaction_ = 0;
+  std::uint64_t commit_number_ = 0;
   bool failed_ = false;
   PageStats stats_;
 };
@@ -184,7 +184,7 @@ class Edit {
     return std::move(removed_subtrees_);
   }
 
-  std::int64_t live_bytes = 0;  // change in total size of keys and values
+  std::int64_t live_bytes_delta = 0;  // change in total size of keys and values
 
  private:
   friend class PageStore;

@@ -5,23 +5,23 @@
 namespace wringer::storage::btree {
 
 BtreeIterator::BtreeIterator(const std::shared_ptr<PageStore>& store,
-                             Contents contents)
+                             ViewState contents)
     : store_(store.get()),
       view_(store, std::move(contents)),
-      recent_(view_.contents().recent.get(), view_.contents().at),
-      merging_(view_.contents().merging.get(),
-               view_.contents().merging == nullptr
+      recent_(view_.state().recent.get(), view_.state().visible_upto),
+      merging_(view_.state().merging.get(),
+               view_.state().merging == nullptr
                    ? 0
-                   : view_.contents().merging->last()),
-      tree_(store_, view_.contents().root),
-      ranges_(view_.contents().recent->has_ranges() ||
-              (view_.contents().merging != nullptr &&
-               view_.contents().merging->has_ranges())) {}
+                   : view_.state().merging->last_write()),
+      tree_(store_, view_.state().root),
+      has_range_deletes_(view_.state().recent->has_range_deletes() ||
+                         (view_.state().merging != nullptr &&
+                          view_.state().merging->has_range_deletes())) {}
 
 void BtreeIterator::Seek(Slice target) {
   backward_ = false;
   recent_.Seek(target);
-  if (view_.contents().merging != nullptr) merging_.Seek(target);
+  if (view_.state().merging != nullptr) merging_.Seek(target);
   status_ = tree_.Seek(target);
   SkipToVisible();
 }
@@ -29,7 +29,7 @@ void BtreeIterator::Seek(Slice target) {
 void BtreeIterator::SeekBack(const Slice* target) {
   backward_ = true;
   recent_.SeekBefore(target);
-  if (view_.contents().merging != nullptr) merging_.SeekBefore(target);
+  if (view_.state().merging != nullptr) merging_.SeekBefore(target);
   status_ = tree_.SeekBefore(target);
   SkipToVisible();
 }
@@ -40,13 +40,13 @@ void BtreeIterator::NextFromAllSources() {
     after.push_back('\0');  // the smallest key above it
     return Seek(after);
   }
-  Step(current_sources_);
+  AdvanceSources(current_sources_);
   SkipToVisible();
 }
 
 void BtreeIterator::Prev() {
   if (!backward_) return SeekBefore(key_);
-  Step(current_sources_);
+  AdvanceSources(current_sources_);
   SkipToVisible();
 }
 
@@ -54,21 +54,21 @@ void BtreeIterator::SkipToVisible() {
   valid_ = false;
   tree_only_keys_ = 0;
   while (status_.ok()) {
-    if (ranges_ && SkipDeletedRange()) continue;
-    current_sources_ = First();
+    if (has_range_deletes_ && SkipDeletedRange()) continue;
+    current_sources_ = SourcesAtNextKey();
     if (!current_sources_.recent && !current_sources_.merging &&
         !current_sources_.tree)
       return;
-    if (Take(current_sources_)) {
+    if (LoadFromSources(current_sources_)) {
       valid_ = status_.ok();
       tree_only_keys_ = CountTreeOnlyKeys();
       return;
     }
-    Step(current_sources_);
+    AdvanceSources(current_sources_);
   }
 }
 
-BtreeIterator::SourceSet BtreeIterator::First() const {
+BtreeIterator::SourceSet BtreeIterator::SourcesAtNextKey() const {
   SourceSet places{.tree = tree_.valid()};
   if (!recent_.valid() && !merging_.valid()) [[likely]] {
     return places;
@@ -89,7 +89,7 @@ BtreeIterator::SourceSet BtreeIterator::First() const {
   return places;
 }
 
-void BtreeIterator::Step(const SourceSet& places) {
+void BtreeIterator::AdvanceSources(const SourceSet& places) {
   if (backward_) {
     if (places.recent) recent_.Prev();
     if (places.merging) merging_.Prev();
@@ -103,8 +103,8 @@ void BtreeIterator::Step(const SourceSet& places) {
 
 // Takes key and value from the newest source that has the key. False if the key
 // is deleted.
-bool BtreeIterator::Take(const SourceSet& places) {
-  const Contents& contents = view_.contents();
+bool BtreeIterator::LoadFromSources(const SourceSet& places) {
+  const ViewState& contents = view_.state();
   if (places.recent) {
     key_ = recent_.key();
     value_ = recent_.value();
@@ -114,7 +114,8 @@ bool BtreeIterator::Take(const SourceSet& places) {
     key_ = merging_.key();
     value_ = merging_.value();
     return merging_.put() &&
-           !contents.recent->CoveringRangeDelete(key_, contents.at).has_value();
+           !contents.recent->CoveringRangeDelete(key_, contents.visible_upto)
+                .has_value();
   }
   LoadFromTree();
   return true;
@@ -133,7 +134,7 @@ void BtreeIterator::LoadFromTree() {
 }
 
 std::size_t BtreeIterator::CountTreeOnlyKeys() const {
-  if (backward_ || ranges_ || current_sources_.recent ||
+  if (backward_ || has_range_deletes_ || current_sources_.recent ||
       current_sources_.merging)
     return 0;
   std::size_t keys = tree_.LeftInLeaf();
@@ -147,11 +148,12 @@ std::size_t BtreeIterator::CountTreeOnlyKeys() const {
 
 bool BtreeIterator::SkipDeletedRange() {
   if (!tree_.valid()) return false;
-  const Contents& contents = view_.contents();
-  auto range = contents.recent->CoveringRangeDelete(tree_.key(), contents.at);
+  const ViewState& contents = view_.state();
+  auto range =
+      contents.recent->CoveringRangeDelete(tree_.key(), contents.visible_upto);
   if (!range.has_value() && contents.merging != nullptr) {
-    range = contents.merging->CoveringRangeDelete(tree_.key(),
-                                                  contents.merging->last());
+    range = contents.merging->CoveringRangeDelete(
+        tree_.key(), contents.merging->last_write());
   }
   if (!range.has_value()) return false;
   // Copy the bound, because the range may move in memory while the tree is

@@ -20,10 +20,10 @@ namespace wringer::storage::btree {
 // The newest writes are in `recent`, older ones in `merging` (if not null), and
 // the oldest in the tree. Some writes of `merging` may already be in the tree,
 // with the same values.
-struct Contents {
+struct ViewState {
   std::shared_ptr<const Changes> recent{};
   // Writes in `recent` after this stamp are ignored.
-  Changes::WriteNumber at = 0;
+  Changes::WriteNumber visible_upto = 0;
   std::shared_ptr<const Changes> merging{};
   NodePointer root{};
   std::uint64_t version = 0;  // of the tree
@@ -33,22 +33,22 @@ struct Contents {
 // Prevents the pages of the contents from being reused.
 class PinnedView : public ReadView {
  public:
-  PinnedView(std::shared_ptr<PageStore> store, Contents contents)
-      : store_(std::move(store)), contents_(std::move(contents)) {
-    store_->Pin(contents_.version);
+  PinnedView(std::shared_ptr<PageStore> store, ViewState contents)
+      : store_(std::move(store)), state_(std::move(contents)) {
+    store_->Pin(state_.version);
   }
-  ~PinnedView() override { store_->Unpin(contents_.version); }
-  SequenceNumber sequence() const override { return contents_.sequence; }
-  const Contents& contents() const { return contents_; }
+  ~PinnedView() override { store_->Unpin(state_.version); }
+  SequenceNumber sequence() const override { return state_.sequence; }
+  const ViewState& state() const { return state_; }
 
  private:
   const std::shared_ptr<PageStore> store_;
-  const Contents contents_;
+  const ViewState state_;
 };
 
 class BtreeIterator : public Iterator {
  public:
-  BtreeIterator(const std::shared_ptr<PageStore>& store, Contents contents);
+  BtreeIterator(const std::shared_ptr<PageStore>& store, ViewState contents);
 
   void Seek(Slice target) override;
   void SeekToFirst() override { Seek(Slice()); }
@@ -67,7 +67,7 @@ class BtreeIterator : public Iterator {
   absl::Status status() const override { return status_; }
 
  private:
-  // Which of the three sources (see Contents) have the current key.
+  // Which of the three sources (see ViewState) have the current key.
   struct SourceSet {
     bool recent = false;
     bool merging = false;
@@ -78,12 +78,12 @@ class BtreeIterator : public Iterator {
   // Moves to the next key that is not deleted, starting at the lowest current
   // key of the three sources (the highest when iterating backwards).
   void SkipToVisible();
-  SourceSet First() const;
-  void Step(const SourceSet& places);
+  SourceSet SourcesAtNextKey() const;
+  void AdvanceSources(const SourceSet& places);
   // If a range delete covers the tree's current key, moves the tree's cursor
   // out of the range and returns true.
   bool SkipDeletedRange();
-  bool Take(const SourceSet& places);
+  bool LoadFromSources(const SourceSet& places);
   void LoadFromTree();
   // How many keys follow in this leaf before the next key of `recent_` or
   // `merging_`. Next() takes these from the tree alone. 0 if that is not safe,
@@ -95,8 +95,8 @@ class BtreeIterator : public Iterator {
   Changes::Cursor recent_;
   Changes::Cursor merging_;
   TreeCursor tree_;
-  const bool ranges_;      // there are range deletes
-  bool backward_ = false;  // the direction of the three cursors
+  const bool has_range_deletes_;  // there are range deletes
+  bool backward_ = false;         // the direction of the three cursors
   SourceSet current_sources_;
   std::size_t tree_only_keys_ = 0;  // see CountTreeOnlyKeys; 0 if backward
   bool valid_ = false;

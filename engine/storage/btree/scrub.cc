@@ -15,7 +15,7 @@ constexpr std::size_t kMaxBytesPerRead = 64 << 10;
 
 absl::Status ScrubStep::Visit(const NodePointer& tree, Slice from) {
   std::string image;
-  WR_RETURN_IF_ERROR(Pages(tree.extent(), &image));
+  WR_RETURN_IF_ERROR(CopyPages(tree.extent(), &image));
   Node node;
   if (Crc32c(image) != tree.crc) {
     return PageCorruptionError(tree.extent(), "wrong checksum");
@@ -24,14 +24,15 @@ absl::Status ScrubStep::Visit(const NodePointer& tree, Slice from) {
     return PageCorruptionError(tree.extent(), "not a node");
   }
   if (tree.level > 0) return VisitChildren(node, from);
-  return tree.values ? VisitValues(node, from) : absl::OkStatus();
+  return tree.has_overflow_values ? VisitValues(node, from) : absl::OkStatus();
 }
 
 absl::Status ScrubStep::VisitChildren(const Node& node, Slice from) {
   const std::size_t first = node.ChildOf(from);
-  for (std::size_t i = first; i < node.size() && !next_.has_value(); ++i) {
+  for (std::size_t i = first; i < node.size() && !resume_key_.has_value();
+       ++i) {
     if (i > first && BudgetExhausted()) {
-      node.KeyAt(i, &next_.emplace());
+      node.KeyAt(i, &resume_key_.emplace());
       break;
     }
     if (node.level() == 1) WR_RETURN_IF_ERROR(ReadAhead(node, i));
@@ -47,12 +48,12 @@ absl::Status ScrubStep::VisitValues(const Node& leaf, Slice from) {
     const Value value = leaf.ValueAt(i);
     if (!value.overflow) continue;
     if (!first && BudgetExhausted()) {
-      leaf.KeyAt(i, &next_.emplace());
+      leaf.KeyAt(i, &resume_key_.emplace());
       break;
     }
     first = false;
     const Extent extent = store_->ExtentOf(value);
-    WR_RETURN_IF_ERROR(Pages(extent, &bytes));
+    WR_RETURN_IF_ERROR(CopyPages(extent, &bytes));
     if (Crc32c(Slice(bytes).substr(0, value.length)) != value.crc) {
       return PageCorruptionError(extent, "wrong checksum of a value");
     }
@@ -62,38 +63,43 @@ absl::Status ScrubStep::VisitValues(const Node& leaf, Slice from) {
 
 absl::Status ScrubStep::ReadAhead(const Node& parent, std::size_t i) {
   Extent run = parent.ChildAt(i).extent();
-  if (run.page >= read_.page && run.page < read_.page + read_.pages) {
+  if (run.first_page >= buffered_extent_.first_page &&
+      run.first_page <
+          buffered_extent_.first_page + buffered_extent_.page_count) {
     return absl::OkStatus();
   }
   while (++i < parent.size() &&
-         run.pages * store_->page_bytes() < kMaxBytesPerRead) {
+         run.page_count * store_->page_bytes() < kMaxBytesPerRead) {
     const Extent next = parent.ChildAt(i).extent();
-    if (next.page != run.page + run.pages) break;
-    run.pages += next.pages;
+    if (next.first_page != run.first_page + run.page_count) break;
+    run.page_count += next.page_count;
   }
   return Read(run);
 }
 
 absl::Status ScrubStep::Read(const Extent& extent) {
-  const std::size_t bytes = extent.pages * store_->page_bytes();
-  read_ = {};
-  WR_RETURN_IF_ERROR(
-      file_->ReadAt(extent.page * store_->page_bytes(), bytes, &pages_));
-  bytes_ += bytes;
-  if (pages_.size() < bytes) {
+  const std::size_t bytes = extent.page_count * store_->page_bytes();
+  buffered_extent_ = {};
+  WR_RETURN_IF_ERROR(file_->ReadAt(extent.first_page * store_->page_bytes(),
+                                   bytes, &buffered_pages_));
+  bytes_read_ += bytes;
+  if (buffered_pages_.size() < bytes) {
     return PageCorruptionError(extent, "beyond the end of the file");
   }
-  read_ = extent;
+  buffered_extent_ = extent;
   return absl::OkStatus();
 }
 
-absl::Status ScrubStep::Pages(const Extent& extent, std::string* out) {
-  const bool there = extent.page >= read_.page &&
-                     extent.page + extent.pages <= read_.page + read_.pages;
+absl::Status ScrubStep::CopyPages(const Extent& extent, std::string* out) {
+  const bool there =
+      extent.first_page >= buffered_extent_.first_page &&
+      extent.first_page + extent.page_count <=
+          buffered_extent_.first_page + buffered_extent_.page_count;
   if (!there) WR_RETURN_IF_ERROR(Read(extent));
   const std::size_t page_bytes = store_->page_bytes();
-  out->assign(pages_, (extent.page - read_.page) * page_bytes,
-              extent.pages * page_bytes);
+  out->assign(buffered_pages_,
+              (extent.first_page - buffered_extent_.first_page) * page_bytes,
+              extent.page_count * page_bytes);
   return absl::OkStatus();
 }
 
@@ -110,8 +116,8 @@ absl::StatusOr<VerifyResult> BtreeEngine::Verify(std::uint64_t budget) {
   const PinnedView pin(store_, {.version = tree_.version});
   ScrubStep step(store_.get(), file.get(), budget);
   WR_RETURN_IF_ERROR(step.Run(root, *verify_from_));
-  verify_from_ = step.next();
-  verified.bytes += step.bytes();
+  verify_from_ = step.resume_key();
+  verified.bytes += step.bytes_read();
   verified.round_done = !verify_from_.has_value();
   return verified;
 }

@@ -28,11 +28,11 @@ class ScrubStep {
   // Begins at `from`. May yield. REQUIRES: PageStore::Pin was called for this
   // version of the tree, so that its pages are not reused.
   absl::Status Run(const NodePointer& root, Slice from) {
-    return root.none() ? absl::OkStatus() : Visit(root, from);
+    return root.is_null() ? absl::OkStatus() : Visit(root, from);
   }
   // The key where the next step begins; nullopt if this step reached the end.
-  const std::optional<std::string>& next() const { return next_; }
-  std::uint64_t bytes() const { return bytes_; }
+  const std::optional<std::string>& resume_key() const { return resume_key_; }
+  std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:
   absl::Status Visit(const NodePointer& tree, Slice from);
@@ -44,16 +44,16 @@ class ScrubStep {
   absl::Status Read(const Extent& extent);
   // Copies the pages of `extent` to `*out`. Reads them unless ReadAhead already
   // has.
-  absl::Status Pages(const Extent& extent, std::string* out);
-  bool BudgetExhausted() const { return bytes_ >= budget_; }
+  absl::Status CopyPages(const Extent& extent, std::string* out);
+  bool BudgetExhausted() const { return bytes_read_ >= budget_; }
 
   const PageStore* const store_;
   DeviceFile* const file_;
   const std::uint64_t budget_;
-  std::uint64_t bytes_ = 0;
-  Extent read_;  // the extent that `pages_` holds
-  std::string pages_;
-  std::optional<std::string> next_;
+  std::uint64_t bytes_read_ = 0;
+  Extent buffered_extent_;  // the extent that `buffered_pages_` holds
+  std::string buffered_pages_;
+  std::optional<std::string> resume_key_;
 };
 
 }  // namespace wringer::storage::btree

@@ -11,10 +11,11 @@ namespace wringer::storage::btree {
 // ---- pending entries ----
 
 void PendingEntries::Add(int level, const Entry& entry) {
-  const std::size_t before = entries_.empty() ? dropped_ : entries_.back().sum;
-  entries_.push_back({.key = bytes_.size(),
+  const std::size_t before =
+      entries_.empty() ? dropped_bytes_ : entries_.back().cumulative_bytes;
+  entries_.push_back({.key_offset = bytes_.size(),
                       .key_bytes = entry.key.size(),
-                      .sum = before + EntryBytes(level, entry),
+                      .cumulative_bytes = before + EntryBytes(level, entry),
                       .value = entry.value,
                       .child = entry.child});
   bytes_.append(entry.key.data(), entry.key.size());
@@ -30,19 +31,20 @@ Entry PendingEntries::At(std::size_t i) const {
 }
 
 void PendingEntries::DropFirst(std::size_t n) {
-  dropped_ = entries_[n - 1].sum;
-  const std::size_t bytes = n < size() ? entries_[n].key : bytes_.size();
+  dropped_bytes_ = entries_[n - 1].cumulative_bytes;
+  const std::size_t bytes = n < size() ? entries_[n].key_offset : bytes_.size();
   bytes_.erase(0, bytes);
   entries_.erase(entries_.begin(),
                  entries_.begin() + static_cast<std::ptrdiff_t>(n));
-  for (PendingEntry& place : entries_) place.key -= bytes;
+  for (PendingEntry& place : entries_) place.key_offset -= bytes;
 }
 
 std::size_t PendingEntries::BytesOf(std::size_t n) const {
   if (n == 0) return 0;
   // The prefix that all keys share is stored once.
-  const std::size_t shared = SharedPrefix(KeyAt(0), KeyAt(n - 1));
-  return kNodeHeaderBytes + entries_[n - 1].sum - dropped_ - (n - 1) * shared;
+  const std::size_t shared = SharedPrefixLength(KeyAt(0), KeyAt(n - 1));
+  return kNodeHeaderBytes + entries_[n - 1].cumulative_bytes - dropped_bytes_ -
+         (n - 1) * shared;
 }
 
 std::size_t PendingEntries::CountFitting(std::size_t bytes,
@@ -88,13 +90,13 @@ absl::Status TreeBuilder::EmitFirst(int level, std::size_t n) {
   const Slice first = entries.front().key;
   std::string separator(first.data(), first.size());
   if (level == 0) {
-    if (begin_.has_value()) {
-      separator = *begin_;
+    if (next_separator_.has_value()) {
+      separator = *next_separator_;
     } else if (last_key_.has_value()) {
       // The shortest string s with *last_key_ < s <= first.
-      separator.resize(SharedPrefix(*last_key_, first) + 1);
+      separator.resize(SharedPrefixLength(*last_key_, first) + 1);
     }
-    begin_.reset();
+    next_separator_.reset();
     const Slice last = entries.back().key;
     last_key_.emplace(last.data(), last.size());
   }
@@ -133,8 +135,8 @@ absl::Status TreeBuilder::AddTree(const NodePointer& tree, Slice begin,
     WR_RETURN_IF_ERROR(EmitAll(level));
   }
   last_key_.reset();
-  begin_.reset();
-  if (end.has_value()) begin_.emplace(end->data(), end->size());
+  next_separator_.reset();
+  if (end.has_value()) next_separator_.emplace(end->data(), end->size());
   return AddEntry(tree.level + 1, {.key = begin, .child = tree});
 }
 

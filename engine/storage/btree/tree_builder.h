@@ -46,19 +46,21 @@ class PendingEntries {
 
  private:
   struct PendingEntry {
-    std::size_t key;  // offset in bytes_; the value follows the key
+    std::size_t key_offset;  // offset in bytes_; the value follows the key
     std::size_t key_bytes;
-    std::size_t sum;  // sum of EntryBytes up to and including this entry
+    // Sum of EntryBytes up to and including this entry.
+    std::size_t cumulative_bytes;
     Value value;
     NodePointer child;
   };
   Slice KeyAt(std::size_t i) const {
-    return {bytes_.data() + entries_[i].key, entries_[i].key_bytes};
+    return {bytes_.data() + entries_[i].key_offset, entries_[i].key_bytes};
   }
 
   std::vector<PendingEntry> entries_;
   std::string bytes_;
-  std::size_t dropped_ = 0;  // `sum` of the last entry that was dropped
+  // `cumulative_bytes` of the last entry that was dropped.
+  std::size_t dropped_bytes_ = 0;
 };
 
 class TreeBuilder {
@@ -90,7 +92,7 @@ class TreeBuilder {
   // The separator key of the next leaf is derived from one of these: the last
   // key of the previous leaf, or the end of the previous subtree.
   std::optional<std::string> last_key_;
-  std::optional<std::string> begin_;
+  std::optional<std::string> next_separator_;
 };
 
 }  // namespace wringer::storage::btree

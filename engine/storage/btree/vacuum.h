@@ -25,14 +25,14 @@ class VacuumStep {
   // after about `pages` moved pages, or after kNodesPerStep inner nodes.
   VacuumStep(PageStore* store, Edit* edit, std::uint32_t limit,
              std::uint32_t pages)
-      : store_(store), edit_(edit), limit_(limit), pages_(pages) {}
+      : store_(store), edit_(edit), page_limit_(limit), page_budget_(pages) {}
 
   // Starts at the key `from`. Returns the new root, or the old root if nothing
   // was moved. May yield.
   absl::StatusOr<NodePointer> Run(const NodePointer& root, Slice from);
   // The key where the next step begins; none if the whole tree was visited.
-  const std::optional<std::string>& next() const { return next_; }
-  std::uint64_t moved_pages() const { return moved_; }
+  const std::optional<std::string>& resume_key() const { return resume_key_; }
+  std::uint64_t moved_pages() const { return moved_pages_; }
 
  private:
   absl::StatusOr<NodePointer> Visit(const NodePointer& tree, Slice from);
@@ -43,21 +43,21 @@ class VacuumStep {
   absl::StatusOr<NodePointer> Rewrite(const NodePointer& tree,
                                       std::string image);
   bool IsBeyondLimit(const Extent& extent) const {
-    return extent.page + extent.pages > limit_;
+    return extent.first_page + extent.page_count > page_limit_;
   }
   bool BudgetExhausted() const {
-    return moved_ >= pages_ || seen_ >= kNodesPerStep;
+    return moved_pages_ >= page_budget_ || visited_nodes_ >= kNodesPerStep;
   }
 
   static constexpr std::uint32_t kNodesPerStep = 64;
 
   PageStore* const store_;
   Edit* const edit_;
-  const std::uint32_t limit_;
-  const std::uint32_t pages_;
-  std::uint32_t seen_ = 0;  // inner nodes visited so far
-  std::uint64_t moved_ = 0;
-  std::optional<std::string> next_;
+  const std::uint32_t page_limit_;
+  const std::uint32_t page_budget_;
+  std::uint32_t visited_nodes_ = 0;  // inner nodes visited so far
+  std::uint64_t moved_pages_ = 0;
+  std::optional<std::string> resume_key_;
 };
 
 }  // namespace wringer::storage::btree

@@ -109,10 +109,10 @@ struct Layout {
 
 void BlockBuilder::Add(const Entry& entry) {
   std::size_t shared = 0;
-  if (count_ % kRestartInterval == 0) {
+  if (entry_count_ % kRestartInterval == 0) {
     restarts_.push_back(static_cast<std::uint32_t>(bytes_.size()));
   } else {
-    shared = CommonPrefix(last_key_, entry.key);
+    shared = CommonPrefixLength(last_key_, entry.key);
   }
   const std::size_t tail = entry.key.size() - shared;
   std::array<char, 32> head;
@@ -124,11 +124,11 @@ void BlockBuilder::Add(const Entry& entry) {
   if (!entry.deleted) bytes_.append(entry.value.data(), entry.value.size());
   last_key_.resize(shared);
   last_key_.append(entry.key.data() + shared, tail);
-  ++count_;
+  ++entry_count_;
 }
 
 Slice BlockBuilder::Finish() {
-  WR_CHECK(count_ > 0);
+  WR_CHECK(entry_count_ > 0);
   restarts_.push_back(static_cast<std::uint32_t>(restarts_.size()));
   bytes_.append(reinterpret_cast<const char*>(restarts_.data()),
                 4 * restarts_.size());
@@ -138,7 +138,7 @@ Slice BlockBuilder::Finish() {
 void BlockBuilder::Clear() {
   bytes_.clear();
   restarts_.clear();
-  count_ = 0;
+  entry_count_ = 0;
 }
 
 // ---- looking up ----
@@ -147,8 +147,8 @@ void BlockBuilder::Clear() {
 // which is less than `key`. If the next entry shares more than `matched` bytes
 // with the previous entry, it differs from `key` at the same byte, so it is
 // less than `key` too. If it shares fewer, it is greater than `key`.
-bool FindInBlock(Slice block, Slice key, Found* found, Slice* value) {
-  *found = Found::kNothing;
+bool FindInBlock(Slice block, Slice key, KeyLookupResult* found, Slice* value) {
+  *found = KeyLookupResult::kNotFound;
   Layout layout;
   if (!layout.Parse(block)) return false;
   const char* at = layout.RestartFor(key);
@@ -165,11 +165,12 @@ bool FindInBlock(Slice block, Slice key, Found* found, Slice* value) {
     if (head.shared < matched) return true;
     if (head.shared == matched) {
       const Slice rest = key.substr(matched);
-      const std::size_t same = CommonPrefix({at, head.tail}, rest);
+      const std::size_t same = CommonPrefixLength({at, head.tail}, rest);
       matched += same;
       if (same == rest.size()) {  // the entry's key starts with `key`
         if (same < head.tail) return true;
-        *found = head.value == 0 ? Found::kDeleted : Found::kValue;
+        *found = head.value == 0 ? KeyLookupResult::kDeleted
+                                 : KeyLookupResult::kValue;
         *value = Slice(at + head.tail, head.value_size());
         return true;
       }
@@ -192,54 +193,55 @@ void BlockCursor::Reset(Slice block) {
   Layout layout;
   if (!layout.Parse(block)) return Stop(/*corrupt=*/true);
   end_ = layout.end;
-  restarts_ = layout.restarts;
-  at_ = end_;
+  restart_count_ = layout.restarts;
+  position_ = end_;
 }
 
 void BlockCursor::Stop(bool corrupt) {
   valid_ = false;
   corrupt_ = corrupt_ || corrupt;
-  at_ = end_;
+  position_ = end_;
 }
 
-void BlockCursor::Begin(const char* restart) {
+void BlockCursor::SeekToRestart(const char* restart) {
   if (restart == nullptr) return Stop(/*corrupt=*/true);
   entry_.key = {};
-  at_ = restart;
-  Decode();
+  position_ = restart;
+  DecodeEntry();
 }
 
 void BlockCursor::SeekToFirst() {
-  if (!corrupt_) Begin(block_.data());
+  if (!corrupt_) SeekToRestart(block_.data());
 }
 
 void BlockCursor::Seek(Slice target) {
   if (corrupt_) return;
-  const Layout layout{block_.data(), end_, restarts_};
-  Begin(layout.RestartFor(target));
-  while (valid_ && CompareKeys(entry_.key, target) < 0) Decode();
+  const Layout layout{block_.data(), end_, restart_count_};
+  SeekToRestart(layout.RestartFor(target));
+  while (valid_ && CompareKeys(entry_.key, target) < 0) DecodeEntry();
 }
 
 // A key can only be decoded by going forward from a restart. So first count the
 // entries before `target`, then decode that many again.
 void BlockCursor::SeekBefore(Slice target) {
   if (corrupt_) return;
-  const Layout layout{block_.data(), end_, restarts_};
+  const Layout layout{block_.data(), end_, restart_count_};
   const char* const restart = layout.RestartFor(target, /*below=*/true);
-  Begin(restart);
+  SeekToRestart(restart);
   std::size_t entries = 0;
-  for (; valid_ && CompareKeys(entry_.key, target) < 0; ++entries) Decode();
+  for (; valid_ && CompareKeys(entry_.key, target) < 0; ++entries)
+    DecodeEntry();
   if (corrupt_) return;
   if (entries == 0) return Stop(/*corrupt=*/false);
-  Begin(restart);
-  while (--entries > 0) Decode();
+  SeekToRestart(restart);
+  while (--entries > 0) DecodeEntry();
 }
 
 void BlockCursor::SeekToLast() {
   if (corrupt_) return;
-  const Layout layout{block_.data(), end_, restarts_};
-  Begin(layout.Restart(restarts_ - 1));
-  while (valid_ && at_ < end_) Decode();
+  const Layout layout{block_.data(), end_, restart_count_};
+  SeekToRestart(layout.Restart(restart_count_ - 1));
+  while (valid_ && position_ < end_) DecodeEntry();
 }
 
 void BlockCursor::Prev() {
@@ -247,37 +249,37 @@ void BlockCursor::Prev() {
   SeekBefore(previous_key_);
 }
 
-void BlockCursor::Next() { Decode(); }
+void BlockCursor::Next() { DecodeEntry(); }
 
-char* BlockCursor::Buffer(std::size_t bytes, std::size_t keep) {
-  if (bytes > capacity_) [[unlikely]] {
-    capacity_ = std::max<std::size_t>(2 * bytes, 64);
-    auto larger = std::make_unique_for_overwrite<char[]>(capacity_);
+char* BlockCursor::ReserveKeyBuffer(std::size_t bytes, std::size_t keep) {
+  if (bytes > key_capacity_) [[unlikely]] {
+    key_capacity_ = std::max<std::size_t>(2 * bytes, 64);
+    auto larger = std::make_unique_for_overwrite<char[]>(key_capacity_);
     if (keep > 0) std::memcpy(larger.get(), entry_.key.data(), keep);
-    buffer_ = std::move(larger);
-  } else if (entry_.key.data() != buffer_.get() && keep > 0) {
-    std::memcpy(buffer_.get(), entry_.key.data(), keep);
+    key_buffer_ = std::move(larger);
+  } else if (entry_.key.data() != key_buffer_.get() && keep > 0) {
+    std::memcpy(key_buffer_.get(), entry_.key.data(), keep);
   }
-  return buffer_.get();
+  return key_buffer_.get();
 }
 
-void BlockCursor::Decode() {
-  if (at_ >= end_) return Stop(/*corrupt=*/false);
+void BlockCursor::DecodeEntry() {
+  if (position_ >= end_) return Stop(/*corrupt=*/false);
   EntryHeader head;
-  const char* const tail = DecodeEntryHeader(at_, end_, &head);
+  const char* const tail = DecodeEntryHeader(position_, end_, &head);
   if (tail == nullptr || head.shared > entry_.key.size()) {
     return Stop(/*corrupt=*/true);
   }
   if (head.shared == 0) {
     entry_.key = Slice(tail, head.tail);
   } else {
-    char* const key = Buffer(head.shared + head.tail, head.shared);
+    char* const key = ReserveKeyBuffer(head.shared + head.tail, head.shared);
     std::memcpy(key + head.shared, tail, head.tail);
     entry_.key = Slice(key, head.shared + head.tail);
   }
   entry_.value = Slice(tail + head.tail, head.value_size());
   entry_.deleted = head.value == 0;
-  at_ = tail + head.tail + head.value_size();
+  position_ = tail + head.tail + head.value_size();
   valid_ = true;
 }
 

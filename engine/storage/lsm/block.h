@@ -36,7 +36,7 @@ class BlockBuilder {
   // Adds the restarts. The block is valid until Clear().
   Slice Finish();
   void Clear();
-  bool empty() const { return count_ == 0; }
+  bool empty() const { return entry_count_ == 0; }
   std::size_t bytes() const { return bytes_.size() + 4 * restarts_.size() + 4; }
   Slice last_key() const { return last_key_; }
 
@@ -44,12 +44,12 @@ class BlockBuilder {
   std::string bytes_;
   std::vector<std::uint32_t> restarts_;
   std::string last_key_;
-  std::size_t count_ = 0;
+  std::size_t entry_count_ = 0;
 };
 
 // Looks up `key` without reconstructing the other keys of the block. `*value`
 // points into the block. Returns false if the block is malformed.
-bool FindInBlock(Slice block, Slice key, Found* found, Slice* value);
+bool FindInBlock(Slice block, Slice key, KeyLookupResult* found, Slice* value);
 
 // Visits the entries of a block. On malformed bytes it stops, and corrupt() is
 // true.
@@ -73,21 +73,21 @@ class BlockCursor {
 
  private:
   // Moves to the entry at `restart`. Null means that the block is malformed.
-  void Begin(const char* restart);
-  void Decode();
+  void SeekToRestart(const char* restart);
+  void DecodeEntry();
   void Stop(bool corrupt);
-  char* Buffer(std::size_t bytes, std::size_t keep);
+  char* ReserveKeyBuffer(std::size_t bytes, std::size_t keep);
 
   Slice block_;
-  const char* at_ = nullptr;
+  const char* position_ = nullptr;
   const char* end_ = nullptr;  // end of the entries
-  std::uint32_t restarts_ = 0;
+  std::uint32_t restart_count_ = 0;
   Entry entry_;
   bool valid_ = false;
   bool corrupt_ = false;
   // Holds the current key if the block does not store it in one piece.
-  std::unique_ptr<char[]> buffer_;
-  std::size_t capacity_ = 0;
+  std::unique_ptr<char[]> key_buffer_;
+  std::size_t key_capacity_ = 0;
   std::string previous_key_;  // the current key before a call of Prev
 };
 

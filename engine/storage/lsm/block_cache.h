@@ -30,15 +30,15 @@ struct CachedBlock : ClockEntry {
   BlockCache* const owner_cache;
   std::string bytes;
   Slice contents;  // a part of `bytes`
-  std::uint32_t pins = 0;
-  bool used = false;
+  std::uint32_t pin_count = 0;
+  bool recently_used = false;
   CachedBlock** slot = nullptr;  // null: not in the cache
 };
 
 class BlockCache {
  public:
   explicit BlockCache(std::uint64_t budget)
-      : budget_(budget), missed_(budget / kTypicalBlockBytes) {}
+      : budget_bytes_(budget), recent_misses_(budget / kTypicalBlockBytes) {}
   ~BlockCache();
   BlockCache(const BlockCache&) = delete;
   BlockCache& operator=(const BlockCache&) = delete;
@@ -48,32 +48,33 @@ class BlockCache {
   void Insert(CachedBlock* block, CachedBlock** slot);
   // True if a block that was just read should be cached. `key` identifies the
   // block and must not be 0.
-  bool Admits(std::uint64_t key) {
-    return missed_.RecordMiss(key) || bytes_ + 2 * kTypicalBlockBytes < budget_;
+  bool ShouldAdmit(std::uint64_t key) {
+    return recent_misses_.RecordMiss(key) ||
+           bytes_ + 2 * kTypicalBlockBytes < budget_bytes_;
   }
   // Returns a block to read into. Its `bytes` may be a reused buffer.
   std::unique_ptr<CachedBlock> NewBlock();
   // Frees a block that is neither cached nor pinned, or keeps it for reuse.
   void Recycle(CachedBlock* block);
   // Evicts `block`. A pinned block is freed when its last pin is released.
-  void Drop(CachedBlock* block);
+  void Evict(CachedBlock* block);
 
   std::uint64_t bytes() const { return bytes_; }
   std::uint64_t hits = 0;
   std::uint64_t misses = 0;
 
  private:
-  static constexpr std::size_t kMaxSpares = 8;
+  static constexpr std::size_t kMaxSpareBlocks = 8;
   static constexpr std::size_t kMaxSpareBytes = 16 << 10;
   static constexpr std::uint64_t kTypicalBlockBytes = 4 << 10;
   void MakeRoom();
 
-  const std::uint64_t budget_;
+  const std::uint64_t budget_bytes_;
   std::uint64_t bytes_ = 0;
   ClockRing<CachedBlock> ring_;
-  RecentMisses missed_;
+  RecentMisses recent_misses_;
   // Evicted blocks, kept to reuse their memory.
-  std::vector<std::unique_ptr<CachedBlock>> spares_;
+  std::vector<std::unique_ptr<CachedBlock>> spare_blocks_;
 };
 
 // Keeps a block in memory as long as the pin exists.
@@ -81,8 +82,8 @@ class BlockPin {
  public:
   BlockPin() = default;
   explicit BlockPin(CachedBlock* block) : block_(block) {
-    ++block->pins;
-    block->used = true;
+    ++block->pin_count;
+    block->recently_used = true;
   }
   BlockPin(BlockPin&& other) noexcept
       : block_(std::exchange(other.block_, nullptr)) {}
@@ -93,7 +94,7 @@ class BlockPin {
   ~BlockPin() { Release(); }
   void Release() {
     CachedBlock* const block = std::exchange(block_, nullptr);
-    if (block == nullptr || --block->pins > 0) return;
+    if (block == nullptr || --block->pin_count > 0) return;
     if (block->slot == nullptr) block->owner_cache->Recycle(block);
   }
   Slice contents() const { return block_->contents; }

@@ -56,12 +56,12 @@ struct Deletions {
 // ---- leveled ----
 
 // How full a level is, in permille of its limit.
-std::uint64_t Fullness(std::uint64_t has, std::uint64_t limit) {
+std::uint64_t FullnessPermille(std::uint64_t has, std::uint64_t limit) {
   limit = std::max<std::uint64_t>(limit, 1);
   return has > kUnbounded / 1000 ? kUnbounded : has * 1000 / limit;
 }
 
-std::uint64_t LevelLimit(std::uint32_t level, const Options& options) {
+std::uint64_t MaxBytesForLevel(std::uint32_t level, const Options& options) {
   std::uint64_t limit = options.level_bytes;
   for (std::uint32_t i = 1; i < level; ++i) {
     if (limit > kUnbounded / std::max(options.level_ratio, 1u)) {
@@ -80,14 +80,14 @@ std::uint64_t BytesOf(const Tables& tables) {
 
 // The table of `from` that overlaps the fewest bytes of `into`, in relation to
 // its own size.
-std::shared_ptr<Table> CheapestTable(const Run& from, const Run* into) {
+std::shared_ptr<Table> LeastOverlappingTable(const Run& from, const Run* into) {
   std::shared_ptr<Table> best;
   std::uint64_t best_cost = kUnbounded;
   for (const auto& table : from.tables) {
     const TableMeta& meta = table->meta();
     const std::uint64_t overlap =
         into == nullptr ? 0 : BytesOf(into->Overlapping(meta.begin, meta.end));
-    const std::uint64_t cost = Fullness(overlap, meta.bytes);
+    const std::uint64_t cost = FullnessPermille(overlap, meta.bytes);
     if (cost >= best_cost) continue;
     best = table;
     best_cost = cost;
@@ -100,7 +100,7 @@ CompactionPlan PlanMergeDown(const TableSet& tables, std::uint32_t level,
                              std::vector<RunRef> inputs) {
   CompactionPlan plan{.inputs = std::move(inputs),
                       .output_level = level + 1,
-                      .older = RunsFrom(tables, level + 2)};
+                      .older_runs = RunsFrom(tables, level + 2)};
   const std::vector<RunRef>& below = tables.levels[level + 1];
   if (!below.empty()) {
     plan.output_run = below.front()->number;
@@ -115,7 +115,7 @@ CompactionPlan PlanMergeDown(const TableSet& tables, std::uint32_t level,
       plan.inputs.push_back(MakeRun(plan.output_run, std::move(overlapping)));
     }
   }
-  plan.move = plan.inputs.size() == 1;
+  plan.is_trivial_move = plan.inputs.size() == 1;
   return plan;
 }
 
@@ -126,18 +126,18 @@ CompactionPlan PlanMergeLevel0(const TableSet& tables) {
   const bool newest = WR_PLANTED(kLsmNewestSinks);
   CompactionPlan oldest =
       PlanMergeDown(tables, 0, {newest ? runs.front() : runs.back()});
-  return oldest.move ? oldest : PlanMergeDown(tables, 0, runs);
+  return oldest.is_trivial_move ? oldest : PlanMergeDown(tables, 0, runs);
 }
 
 // Plans to rewrite `input` without the tombstones that no longer delete
 // anything.
-CompactionPlan Rewrite(const TableSet& tables, std::uint32_t level,
-                       RunRef input) {
+CompactionPlan PlanTableRewrite(const TableSet& tables, std::uint32_t level,
+                                RunRef input) {
   const std::uint64_t run = input->number;
   return {.inputs = {std::move(input)},
           .output_level = level,
           .output_run = run,
-          .older = RunsFrom(tables, level + 1)};
+          .older_runs = RunsFrom(tables, level + 1)};
 }
 
 std::optional<CompactionPlan> PickDeletionsLeveled(const TableSet& tables) {
@@ -157,7 +157,7 @@ std::optional<CompactionPlan> PickDeletionsLeveled(const TableSet& tables) {
         const std::uint64_t hidden = one.Hidden(RunsFrom(tables, level + 1));
         if (!one.Due(hidden)) continue;
         RunRef input = MakeRun(run->number, {table});
-        return hidden == 0 ? Rewrite(tables, level, std::move(input))
+        return hidden == 0 ? PlanTableRewrite(tables, level, std::move(input))
                            : PlanMergeDown(tables, level, {std::move(input)});
       }
     }
@@ -169,17 +169,17 @@ std::optional<CompactionPlan> PickLeveled(const TableSet& tables,
                                           const Options& options) {
   std::uint32_t fullest = 0;
   std::uint64_t most =
-      Fullness(tables.levels[0].size(), options.level0_compact);
+      FullnessPermille(tables.levels[0].size(), options.level0_compact);
   for (std::uint32_t level = 1; level < kLevels; ++level) {
     const std::vector<RunRef>& runs = tables.levels[level];
     if (runs.size() > 1) {  // left behind by tiered compaction
       return CompactionPlan{.inputs = runs,
                             .output_level = level,
-                            .older = RunsFrom(tables, level + 1)};
+                            .older_runs = RunsFrom(tables, level + 1)};
     }
     if (level + 1 == kLevels) break;
     const std::uint64_t fullness =
-        Fullness(tables.bytes(level), LevelLimit(level, options));
+        FullnessPermille(tables.bytes(level), MaxBytesForLevel(level, options));
     if (fullness > most) {
       most = fullness;
       fullest = level;
@@ -192,8 +192,8 @@ std::optional<CompactionPlan> PickLeveled(const TableSet& tables,
   if (fullest == 0) return PlanMergeLevel0(tables);
   const std::vector<RunRef>& below = tables.levels[fullest + 1];
   const Run& from = *tables.levels[fullest].front();
-  const auto table =
-      CheapestTable(from, below.empty() ? nullptr : below.front().get());
+  const auto table = LeastOverlappingTable(
+      from, below.empty() ? nullptr : below.front().get());
   return PlanMergeDown(tables, fullest, {MakeRun(from.number, {table})});
 }
 
@@ -212,7 +212,7 @@ std::optional<CompactionPlan> PickDeletionsTiered(const TableSet& tables) {
     const std::uint64_t hidden = all.Hidden(RunsFrom(tables, level + 1));
     if (!all.Due(hidden)) continue;
     if (hidden == 0 && runs.size() == 1) {
-      return Rewrite(tables, level, runs.front());
+      return PlanTableRewrite(tables, level, runs.front());
     }
     std::uint32_t into = std::max(level, 1u);
     std::vector<RunRef> inputs = runs;
@@ -225,7 +225,7 @@ std::optional<CompactionPlan> PickDeletionsTiered(const TableSet& tables) {
     const std::uint32_t older = hidden > 0 ? into + 1 : level + 1;
     return CompactionPlan{.inputs = std::move(inputs),
                           .output_level = into,
-                          .older = RunsFrom(tables, older)};
+                          .older_runs = RunsFrom(tables, older)};
   }
   return std::nullopt;
 }
@@ -239,7 +239,7 @@ std::optional<CompactionPlan> PickTiered(const TableSet& tables,
     if (runs.size() < std::max(limit, 2u)) continue;
     return CompactionPlan{.inputs = runs,
                           .output_level = std::min(level + 1, kLevels - 1),
-                          .older = RunsFrom(tables, level + 1)};
+                          .older_runs = RunsFrom(tables, level + 1)};
   }
   return PickDeletionsTiered(tables);
 }
@@ -276,13 +276,13 @@ std::optional<CompactionPlan> PlanReclaim(const TableSet& tables,
         CompactionPlan plan{.inputs = {MakeRun((*run)->number, {table})},
                             .output_level = level,
                             .output_run = (*run)->number,
-                            .older = {std::next(run), runs.end()},
+                            .older_runs = {std::next(run), runs.end()},
                             .dry_run = true};
-        std::copy_if(runs.begin(), run, std::back_inserter(plan.newer),
+        std::copy_if(runs.begin(), run, std::back_inserter(plan.newer_runs),
                      [&meta](const RunRef& newer) {
                        return !newer->Overlapping(meta.begin, meta.end).empty();
                      });
-        if (!plan.newer.empty()) return plan;
+        if (!plan.newer_runs.empty()) return plan;
       }
     }
   }
@@ -303,18 +303,18 @@ MergeJob::MergeJob(const std::shared_ptr<TableContext>& space,
                    const KeyRanges& deleted, std::vector<RunRef> older,
                    const std::vector<RunRef>& newer, KeyRanges hidden,
                    bool dry_run)
-    : older_(std::move(older)),
+    : older_runs_(std::move(older)),
       merger_(std::move(sources)),
-      newer_(SourcesOf(newer)),
-      hidden_(std::move(hidden)),
+      newer_merger_(SourcesOf(newer)),
+      newer_deleted_ranges_(std::move(hidden)),
       dry_run_(dry_run),
       writer_(space, RangesStillNeeded(deleted)) {}
 
 KeyRanges MergeJob::RangesStillNeeded(const KeyRanges& deleted) const {
   KeyRanges needed;
   for (const KeyRange& range : deleted.ranges()) {
-    const bool hides =
-        std::any_of(older_.begin(), older_.end(), [&range](const RunRef& run) {
+    const bool hides = std::any_of(
+        older_runs_.begin(), older_runs_.end(), [&range](const RunRef& run) {
           return !run->Overlapping(range.begin, range.end).empty();
         });
     if (hides) needed.Add(range.begin, range.end);
@@ -322,39 +322,42 @@ KeyRanges MergeJob::RangesStillNeeded(const KeyRanges& deleted) const {
   return needed;
 }
 
-bool MergeJob::OlderMayHold(Slice key) const {
-  return std::any_of(older_.begin(), older_.end(), [key](const RunRef& run) {
-    const std::size_t at = run->Find(key);
-    return at < run->tables.size() &&
-           Slice(run->tables[at]->meta().begin) <= key;
-  });
+bool MergeJob::OlderRunsMayContain(Slice key) const {
+  return std::any_of(older_runs_.begin(), older_runs_.end(),
+                     [key](const RunRef& run) {
+                       const std::size_t at = run->Find(key);
+                       return at < run->tables.size() &&
+                              Slice(run->tables[at]->meta().begin) <= key;
+                     });
 }
 
-bool MergeJob::NewerHolds(Slice key) {
-  while (newer_.valid() && newer_.entry().key < key) newer_.Next();
-  return (newer_.valid() && newer_.entry().key == key) ||
-         (!hidden_.empty() && hidden_.Contains(key));
+bool MergeJob::NewerRunsContain(Slice key) {
+  while (newer_merger_.valid() && newer_merger_.entry().key < key)
+    newer_merger_.Next();
+  return (newer_merger_.valid() && newer_merger_.entry().key == key) ||
+         (!newer_deleted_ranges_.empty() &&
+          newer_deleted_ranges_.Contains(key));
 }
 
 absl::StatusOr<bool> MergeJob::Step(std::uint64_t budget) {
   if (!std::exchange(started_, true)) {
     merger_.SeekToFirst();
-    if (merger_.valid()) newer_.Seek(merger_.entry().key);
+    if (merger_.valid()) newer_merger_.Seek(merger_.entry().key);
   }
   std::uint64_t read = 0;
   while (merger_.valid() && read < budget) {
     const Entry& entry = merger_.entry();
     const std::size_t bytes = entry.key.size() + entry.value.size() + 1;
     read += bytes;
-    const bool needed = !entry.deleted || (OlderMayHold(entry.key) &&
+    const bool needed = !entry.deleted || (OlderRunsMayContain(entry.key) &&
                                            !WR_PLANTED(kLsmDropsDeletions));
-    const bool keeps = needed && !NewerHolds(entry.key);
-    (keeps ? kept_ : dropped_) += bytes;
+    const bool keeps = needed && !NewerRunsContain(entry.key);
+    (keeps ? kept_bytes_ : dropped_bytes_) += bytes;
     if (keeps && !dry_run_) WR_RETURN_IF_ERROR(writer_.Add(entry));
     merger_.Next();
   }
   if (!WR_PLANTED(kLsmMergeIgnoresError)) WR_RETURN_IF_ERROR(merger_.status());
-  WR_RETURN_IF_ERROR(newer_.status());
+  WR_RETURN_IF_ERROR(newer_merger_.status());
   return !merger_.valid();
 }
 

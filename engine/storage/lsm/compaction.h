@@ -32,14 +32,14 @@ struct CompactionPlan {
   std::uint32_t output_level = 0;
   std::uint64_t output_run = 0;  // 0: a new sorted run, newest in its level
   // Sorted runs that are older than all inputs and may hold the same keys.
-  std::vector<RunRef> older = {};
+  std::vector<RunRef> older_runs = {};
   // Sorted runs that are newer than the inputs. If they hold a key, its entry
   // in the inputs is outdated, and the merge drops it.
-  std::vector<RunRef> newer = {};
+  std::vector<RunRef> newer_runs = {};
   // True if the tables can change their level without being rewritten.
-  bool move = false;
+  bool is_trivial_move = false;
   // If true, a first pass writes nothing and counts the bytes that the merge
-  // would drop. The real merge follows only if MergeJob::DropsEnough().
+  // would drop. The real merge follows only if MergeJob::DropsEnoughBytes().
   bool dry_run = false;
 };
 
@@ -64,7 +64,7 @@ class MergeJob {
   // `older` are the sorted runs that are older than all sources. A tombstone,
   // or a range in `deleted` (the range deletions of the sources), is kept only
   // if `older` may contain its keys. An entry is left out if its key is in
-  // `newer`, or in `hidden` (the range deletions of `newer`). A job that
+  // `newer`, or in `hidden` (the range deletions of `newer`). A job with
   // `dry_run` writes nothing.
   MergeJob(const std::shared_ptr<TableContext>& space,
            std::vector<std::unique_ptr<Source>> sources,
@@ -78,22 +78,22 @@ class MergeJob {
   absl::StatusOr<std::vector<TableMeta>> Finish() { return writer_.Finish(); }
   std::uint64_t bytes() const { return writer_.bytes(); }
   // True if the merge drops enough bytes to justify rewriting the tables.
-  bool DropsEnough() const { return dropped_ > kept_ / 64; }
+  bool DropsEnoughBytes() const { return dropped_bytes_ > kept_bytes_ / 64; }
 
  private:
   KeyRanges RangesStillNeeded(const KeyRanges& deleted) const;
-  bool OlderMayHold(Slice key) const;
+  bool OlderRunsMayContain(Slice key) const;
   // REQUIRES: keys ascend from call to call. May yield.
-  bool NewerHolds(Slice key);
+  bool NewerRunsContain(Slice key);
 
-  const std::vector<RunRef> older_;
+  const std::vector<RunRef> older_runs_;
   Merger merger_;
-  Merger newer_;  // see CompactionPlan::newer
-  const KeyRanges hidden_;
+  Merger newer_merger_;  // see CompactionPlan::newer_runs
+  const KeyRanges newer_deleted_ranges_;
   const bool dry_run_;
   RunWriter writer_;
-  std::uint64_t kept_ = 0;  // bytes of entries
-  std::uint64_t dropped_ = 0;
+  std::uint64_t kept_bytes_ = 0;  // bytes of entries
+  std::uint64_t dropped_bytes_ = 0;
   bool started_ = false;
 };
 

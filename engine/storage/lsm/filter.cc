@@ -6,11 +6,11 @@
 namespace wringer::storage::lsm {
 namespace {
 
-constexpr std::size_t kLineBytes = 64;
-constexpr std::uint32_t kStep = 0x9e3779b9;
+constexpr std::size_t kCacheLineBytes = 64;
+constexpr std::uint32_t kProbeMultiplier = 0x9e3779b9;
 constexpr std::uint32_t kMaxProbes = 16;
 
-std::size_t LineOf(std::uint64_t hash, std::size_t lines) {
+std::size_t CacheLineOf(std::uint64_t hash, std::size_t lines) {
   return ((hash >> 32) * lines) >> 32;
 }
 
@@ -22,15 +22,16 @@ std::string BuildFilter(const std::vector<std::uint64_t>& hashes,
   const std::uint32_t probes =
       std::clamp<std::uint32_t>(bits_per_key * 69 / 100, 1, kMaxProbes);
   const std::size_t lines = std::max<std::size_t>(
-      1,
-      (hashes.size() * bits_per_key + kLineBytes * 8 - 1) / (kLineBytes * 8));
-  std::string filter(1 + lines * kLineBytes, '\0');
+      1, (hashes.size() * bits_per_key + kCacheLineBytes * 8 - 1) /
+             (kCacheLineBytes * 8));
+  std::string filter(1 + lines * kCacheLineBytes, '\0');
   filter[0] = static_cast<char>(probes);
   for (const std::uint64_t hash : hashes) {
-    char* const line = filter.data() + 1 + LineOf(hash, lines) * kLineBytes;
+    char* const line =
+        filter.data() + 1 + CacheLineOf(hash, lines) * kCacheLineBytes;
     auto h = static_cast<std::uint32_t>(hash);
     for (std::uint32_t i = 0; i < probes; ++i) {
-      h *= kStep;
+      h *= kProbeMultiplier;
       const std::uint32_t bit = h >> 23;
       line[bit / 8] = static_cast<char>(line[bit / 8] | (1 << (bit % 8)));
     }
@@ -39,13 +40,14 @@ std::string BuildFilter(const std::vector<std::uint64_t>& hashes,
 }
 
 bool MayContain(Slice filter, std::uint64_t hash) {
-  if (filter.size() <= kLineBytes) return true;
+  if (filter.size() <= kCacheLineBytes) return true;
   const std::uint32_t probes = static_cast<std::uint8_t>(filter[0]);
-  const std::size_t lines = (filter.size() - 1) / kLineBytes;
-  const char* const line = filter.data() + 1 + LineOf(hash, lines) * kLineBytes;
+  const std::size_t lines = (filter.size() - 1) / kCacheLineBytes;
+  const char* const line =
+      filter.data() + 1 + CacheLineOf(hash, lines) * kCacheLineBytes;
   auto h = static_cast<std::uint32_t>(hash);
   for (std::uint32_t i = 0; i < probes; ++i) {
-    h *= kStep;
+    h *= kProbeMultiplier;
     const std::uint32_t bit = h >> 23;
     if ((line[bit / 8] & (1 << (bit % 8))) == 0) return false;
   }

@@ -19,8 +19,8 @@ namespace wringer::storage::lsm {
 using Ordinal = StrongInt<struct OrdinalTag>;
 
 // The result of looking up a key in one memtable or table.
-enum class Found : std::uint8_t {
-  kNothing,  // an older memtable or table may have the key
+enum class KeyLookupResult : std::uint8_t {
+  kNotFound,  // an older memtable or table may have the key
   kValue,
   kDeleted,
 };
@@ -62,7 +62,7 @@ inline int CompareKeys(Slice a, Slice b) {
   return a.size() < b.size() ? -1 : 1;
 }
 
-inline std::size_t CommonPrefix(Slice a, Slice b) {
+inline std::size_t CommonPrefixLength(Slice a, Slice b) {
   const std::size_t n = std::min(a.size(), b.size());
   std::size_t i = 0;
   for (; n - i >= 8; i += 8) {

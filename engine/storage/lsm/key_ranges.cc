@@ -115,7 +115,7 @@ KeyRange RangeTombstones::FragmentOf(Slice key) const {
   return {std::prev(after)->first, after->first};
 }
 
-KeyRanges RangeTombstones::All(Ordinal at) const {
+KeyRanges RangeTombstones::DeletedRangesAt(Ordinal at) const {
   KeyRanges all;
   for (auto it = fragments_.begin(); it != fragments_.end(); ++it) {
     if (it->second.empty() || it->second.front() > at) continue;

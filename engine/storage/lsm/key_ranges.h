@@ -55,10 +55,11 @@ class RangeTombstones {
   KeyRange FragmentOf(Slice key) const;
   bool empty() const { return fragments_.empty(); }
   // Every key deleted at or before `at`.
-  KeyRanges All(Ordinal at) const;
+  KeyRanges DeletedRangesAt(Ordinal at) const;
 
+  // Ascending.
  private:
-  using Ordinals = std::vector<Ordinal>;  // ascending
+  using Ordinals = std::vector<Ordinal>;
   // Splits the piece that holds `key`, so that a piece begins at `key`.
   void SplitAt(Slice key);
 

@@ -15,34 +15,35 @@ namespace wringer::storage::lsm {
 namespace {
 
 // How many memtables may wait for their flush before writes must wait, too.
-constexpr std::size_t kMaxFrozen = 2;
+constexpr std::size_t kMaxFrozenMemTables = 2;
 // A memtable with this many deletions is flushed before it is full, because
 // readers must skip each deletion, and the deleted data still takes disk space.
-constexpr std::uint64_t kMaxDeletions = 32 << 10;
+constexpr std::uint64_t kMaxMemTableDeletions = 32 << 10;
 constexpr Slice kJournalName = "journal";
 
-// Combines `edits` into one that only adds tables. TableSet::After visits all
-// tables, so a call for each edit would make the boot quadratic.
-absl::StatusOr<Edit> Combine(const std::vector<Edit>& edits) {
+// Combines `edits` into one that only adds tables. TableSet::WithEditApplied
+// visits all tables, so a call for each edit would make the boot quadratic.
+absl::StatusOr<Edit> CombineEdits(const std::vector<Edit>& edits) {
   Edit all;
   std::map<std::uint64_t, const TableInLevel*> tables;
   for (const Edit& edit : edits) {
     bool fits = true;
-    for (const std::uint64_t number : edit.removed) {
+    for (const std::uint64_t number : edit.removed_tables) {
       fits &= tables.erase(number) == 1;
     }
-    for (const TableInLevel& table : edit.added) {
+    for (const TableInLevel& table : edit.added_tables) {
       fits &= tables.emplace(table.meta.number, &table).second;
     }
     if (!fits) {
       return absl::DataLossError(
           "manifest: an edit removes an unknown table, or adds a known one");
     }
-    all.base = edit.base;
-    all.next_number = std::max(all.next_number, edit.next_number);
+    all.journal_base = edit.journal_base;
+    all.next_table_number =
+        std::max(all.next_table_number, edit.next_table_number);
   }
-  for (const auto& [number, table] : tables) all.added.push_back(*table);
-  std::ranges::stable_sort(all.added, {}, [](const TableInLevel& table) {
+  for (const auto& [number, table] : tables) all.added_tables.push_back(*table);
+  std::ranges::stable_sort(all.added_tables, {}, [](const TableInLevel& table) {
     return std::tie(table.level, table.run);
   });
   return all;
@@ -54,18 +55,18 @@ LsmEngine::LsmEngine(const EngineOptions& options, env::Env* env,
                      LogBarrier barrier)
     : options_(options),
       env_(env),
-      barrier_(std::move(barrier)),
-      space_(std::make_shared<TableContext>(env->files, env->cpu,
-                                            options.directory, options.lsm)),
+      log_barrier_(std::move(barrier)),
+      table_context_(std::make_shared<TableContext>(
+          env->files, env->cpu, options.directory, options.lsm)),
       journal_(options.journal, options.wal,
                absl::StrCat(options.directory, "/", kJournalName), env),
-      manifest_(space_.get()),
-      scrub_(space_.get()),
+      manifest_(table_context_.get()),
+      scrub_(table_context_.get()),
       work_mutex_(env->fibers) {
   auto state = std::make_shared<State>();
   state->tables = std::make_shared<TableSet>();
   state_ = std::move(state);
-  Freeze();
+  FreezeMemTable();
 }
 
 // ---- boot ----
@@ -74,13 +75,14 @@ absl::StatusOr<RecoveryReport> LsmEngine::Open() {
   WR_RETURN_IF_ERROR(wal::MakeDirectories(env_->files, options_.directory));
   RecoveryReport report;
   WR_RETURN_IF_ERROR(LoadTables());
-  WR_RETURN_IF_ERROR(Replay(&report));
+  WR_RETURN_IF_ERROR(ReplayJournal(&report));
   opened_ = true;
-  report.recovered = last_;
+  report.recovered_sequence = last_sequence_;
   if (TraceEnabled()) {
     Trace("storage.open",
-          absl::StrCat(options_.directory, " sequence=", last_.value(),
-                       " tables up to sequence=", base_.sequence.value()));
+          absl::StrCat(
+              options_.directory, " sequence=", last_sequence_.value(),
+              " tables up to sequence=", journal_base_.sequence.value()));
   }
   return report;
 }
@@ -89,13 +91,15 @@ absl::Status LsmEngine::LoadTables() {
   WR_ASSIGN_OR_RETURN(const auto manifest, manifest_.Read());
   auto tables = std::make_shared<const TableSet>();
   if (manifest.has_value()) {
-    WR_ASSIGN_OR_RETURN(const Edit edit, Combine(manifest->edits));
+    WR_ASSIGN_OR_RETURN(const Edit edit, CombineEdits(manifest->edits));
     Tables removed;
-    WR_ASSIGN_OR_RETURN(tables, tables->After(edit, space_, &removed));
-    base_ = edit.base;
-    space_->next_number = std::max(space_->next_number, edit.next_number);
+    WR_ASSIGN_OR_RETURN(
+        tables, tables->WithEditApplied(edit, table_context_, &removed));
+    journal_base_ = edit.journal_base;
+    table_context_->next_table_number =
+        std::max(table_context_->next_table_number, edit.next_table_number);
   }
-  last_ = base_.sequence;
+  last_sequence_ = journal_base_.sequence;
   InstallTables(std::move(tables));
   WR_ASSIGN_OR_RETURN(const auto names, env_->files->List(options_.directory));
   // The first boot writes a manifest before any other file.
@@ -116,11 +120,12 @@ absl::Status LsmEngine::LoadTables() {
   // before removing the files that it does not list.
   if (!manifest.has_value() || !manifest->sealed) {
     WR_RETURN_IF_ERROR(
-        manifest_.Rewrite({.base = base_, .added = state_->tables->All()}));
+        manifest_.Rewrite({.journal_base = journal_base_,
+                           .added_tables = state_->tables->AllTables()}));
   }
   for (const std::uint64_t number :
        std::exchange(possibly_listed_tables_, {})) {
-    WR_RETURN_IF_ERROR(env_->files->Remove(space_->PathOf(number)));
+    WR_RETURN_IF_ERROR(env_->files->Remove(table_context_->PathOf(number)));
   }
   return absl::OkStatus();
 }
@@ -131,14 +136,15 @@ absl::Status LsmEngine::LoadTables() {
 absl::Status LsmEngine::FindUnknownTables(
     const std::vector<std::string>& names) {
   absl::flat_hash_set<std::uint64_t> known;
-  for (const TableInLevel& table : state_->tables->All()) {
+  for (const TableInLevel& table : state_->tables->AllTables()) {
     known.insert(table.meta.number);
   }
   std::size_t found = 0;
   for (const std::string& name : names) {
     const auto number = ParseTableFileName(name);
     if (!number.has_value()) continue;
-    space_->next_number = std::max(space_->next_number, *number + 1);
+    table_context_->next_table_number =
+        std::max(table_context_->next_table_number, *number + 1);
     if (known.contains(*number)) {
       ++found;
       continue;
@@ -152,14 +158,14 @@ absl::Status LsmEngine::FindUnknownTables(
   return absl::OkStatus();
 }
 
-absl::Status LsmEngine::Replay(RecoveryReport* report) {
+absl::Status LsmEngine::ReplayJournal(RecoveryReport* report) {
   absl::Status flushed;
   const auto replay = [&](WriteBatch* batch, SequenceNumber seq, std::size_t) {
     // A long journal may not fit into memory, so flush during the replay.
     if (flushed.ok()) flushed = MakeRoom();
     if (flushed.ok()) Insert(*batch, seq);
   };
-  WR_RETURN_IF_ERROR(journal_.Open(base_, replay, report));
+  WR_RETURN_IF_ERROR(journal_.Open(journal_base_, replay, report));
   return flushed;
 }
 
@@ -167,7 +173,7 @@ absl::Status LsmEngine::Replay(RecoveryReport* report) {
 
 absl::Status LsmEngine::Apply(const WriteBatch& batch, SequenceNumber seq,
                               Durability durability) {
-  if (!flushed_.empty()) flushed_.clear();
+  if (!flushed_memtables_.empty()) flushed_memtables_.clear();
   WR_RETURN_IF_ERROR(MakeRoom());
   WR_RETURN_IF_ERROR(journal_.Append(batch, seq, durability));
   if (TraceEnabled()) {
@@ -179,20 +185,20 @@ absl::Status LsmEngine::Apply(const WriteBatch& batch, SequenceNumber seq,
 }
 
 void LsmEngine::Insert(const WriteBatch& batch, SequenceNumber seq) {
-  memtable_->Apply(batch.writes(), &ordinal_);
-  last_ = seq;
+  memtable_->Apply(batch.writes(), &last_ordinal_);
+  last_sequence_ = seq;
   if (memtable_->bytes() >= options_.lsm.memtable_bytes ||
-      memtable_->deletions() >= kMaxDeletions) {
-    Freeze();
+      memtable_->deletions() >= kMaxMemTableDeletions) {
+    FreezeMemTable();
   }
 }
 
-void LsmEngine::Freeze() {
+void LsmEngine::FreezeMemTable() {
   auto fresh = std::make_shared<MemTable>(options_.lsm.memtable_bytes);
   if (memtable_ != nullptr) {
-    frozen_.push_back({.table = state_->memtables.front(),
-                       .last = last_,
-                       .covered_lsn = journal_.end()});
+    frozen_memtables_.push_back({.table = state_->memtables.front(),
+                                 .last_sequence = last_sequence_,
+                                 .covered_lsn = journal_.end()});
   }
   memtable_ = fresh.get();
   auto state = std::make_shared<State>(*state_);
@@ -201,7 +207,7 @@ void LsmEngine::Freeze() {
 }
 
 bool LsmEngine::MustStallWrites() const {
-  return frozen_.size() > kMaxFrozen ||
+  return frozen_memtables_.size() > kMaxFrozenMemTables ||
          state_->tables->levels[0].size() >= options_.lsm.level0_stop;
 }
 
@@ -211,16 +217,16 @@ bool LsmEngine::MustStallWrites() const {
 absl::Status LsmEngine::MakeRoom() {
   const bool slow =
       state_->tables->levels[0].size() >= options_.lsm.level0_slow;
-  if ((!slow && !MustStallWrites()) || frozen_.size() < flush_retry_threshold_)
-      [[likely]] {
+  if ((!slow && !MustStallWrites()) ||
+      frozen_memtables_.size() < flush_retry_threshold_) [[likely]] {
     return absl::OkStatus();
   }
   WR_MARK(kLsmStalled);
   const Nanos begin = env_->clock->Monotonic();
   if (TraceEnabled()) {
     Trace("storage.stall",
-          absl::StrCat("begins: ", frozen_.size(), " full memtables, ",
-                       state_->tables->levels[0].size(),
+          absl::StrCat("begins: ", frozen_memtables_.size(),
+                       " full memtables, ", state_->tables->levels[0].size(),
                        " tables wait for a merge"));
   }
   absl::Status status;
@@ -228,7 +234,7 @@ absl::Status LsmEngine::MakeRoom() {
     status = Work();
   } while (status.ok() && MustStallWrites() && HasWork());
   const Nanos took = env_->clock->Monotonic() - begin;
-  stalled_ += took;
+  stall_time_ += took;
   if (TraceEnabled()) {
     Trace("storage.stall",
           absl::StrCat("ends after ", took / kMicrosecond, " us"));
@@ -237,12 +243,12 @@ absl::Status LsmEngine::MakeRoom() {
   // The disk is full. Do not fail here: the journal rejects the writes that do
   // not fit. Without a journal, the replicated log is on the full disk too, and
   // that limits the growth of the memtables.
-  flush_retry_threshold_ = frozen_.size() + 1;
+  flush_retry_threshold_ = frozen_memtables_.size() + 1;
   return absl::OkStatus();
 }
 
 SequenceNumber LsmEngine::durable_sequence() const {
-  return std::max(base_.sequence, journal_.synced());
+  return std::max(journal_base_.sequence, journal_.synced_sequence());
 }
 
 EngineStats LsmEngine::stats() const {
@@ -262,13 +268,13 @@ EngineStats LsmEngine::stats() const {
     stats.live_bytes += table->bytes();
   }
   const wal::WalStats journal = journal_.stats();
-  stats.bytes_written = space_->bytes_written + journal.bytes_written;
-  stats.syncs = space_->syncs + journal.syncs;
+  stats.bytes_written = table_context_->bytes_written + journal.bytes_written;
+  stats.syncs = table_context_->syncs + journal.syncs;
   stats.checkpoints = checkpoints_;
-  stats.cache_hits = space_->cache.hits;
-  stats.cache_misses = space_->cache.misses;
+  stats.cache_hits = table_context_->cache.hits;
+  stats.cache_misses = table_context_->cache.misses;
   stats.merged_bytes = merged_bytes_;
-  stats.stalled = stalled_;
+  stats.stall_time = stall_time_;
   return stats;
 }
 

@@ -64,7 +64,7 @@ class LsmEngine : public StorageEngine {
   std::unique_ptr<Iterator> NewIterator(const ReadView* view) override;
   absl::Status Checkpoint() override;
   SequenceNumber durable_sequence() const override;
-  SequenceNumber last_sequence() const override { return last_; }
+  SequenceNumber last_sequence() const override { return last_sequence_; }
   std::unique_ptr<Replacement> Replace() override;
   bool HasWork() const override;
   absl::Status Work() override;
@@ -78,19 +78,19 @@ class LsmEngine : public StorageEngine {
   // A full memtable that waits for its flush.
   struct FrozenMemTable {
     std::shared_ptr<MemTable> table;
-    SequenceNumber last;  // last batch in the memtable
-    Lsn covered_lsn;      // the flush drops the journal before this LSN
+    SequenceNumber last_sequence;  // last batch in the memtable
+    Lsn covered_lsn;  // the flush drops the journal before this LSN
   };
 
   // ---- boot ----
   absl::Status LoadTables();
   absl::Status FindUnknownTables(const std::vector<std::string>& names);
-  absl::Status Replay(RecoveryReport* report);
+  absl::Status ReplayJournal(RecoveryReport* report);
 
   // ---- writes ----
   void Insert(const WriteBatch& batch, SequenceNumber seq);
   // Starts a new memtable. Does not yield.
-  void Freeze();
+  void FreezeMemTable();
   bool MustStallWrites() const;
   absl::Status MakeRoom();
 
@@ -99,14 +99,14 @@ class LsmEngine : public StorageEngine {
   void StartFlush();
   absl::Status Flush(std::uint64_t budget);
   absl::Status FinishFlush();
-  void ReclaimCovered(const KeyRanges& deleted);
+  void QueueRangeDeletedTables(const KeyRanges& deleted);
   absl::Status Compact();
-  absl::Status BeginCompaction();
+  absl::Status PlanAndStartCompaction();
   absl::Status StartCompaction();
   absl::Status FinishCompaction();
-  void EndCompaction();
+  void ResetCompaction();
   // Makes `edit` durable. After that, reads use its tables.
-  absl::Status Commit(Edit edit);
+  absl::Status CommitEdit(Edit edit);
   absl::Status WriteManifest(const Edit& edit, const TableSet& tables);
   absl::Status RewriteManifest(const Edit& state);
   // Replaces all data with `*tables`. Clears `*tables`, except after an error
@@ -116,7 +116,7 @@ class LsmEngine : public StorageEngine {
   void InstallTables(std::shared_ptr<const TableSet> tables);
 
   bool TraceEnabled() const {
-    return env_->trace->on(env::Component::kStorage);
+    return env_->trace->enabled(env::Component::kStorage);
   }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
@@ -124,31 +124,34 @@ class LsmEngine : public StorageEngine {
 
   const EngineOptions options_;
   env::Env* const env_;
-  const LogBarrier barrier_;
-  const std::shared_ptr<TableContext> space_;
+  const LogBarrier log_barrier_;
+  const std::shared_ptr<TableContext> table_context_;
   Journal journal_;
   Manifest manifest_;
   TableScrub scrub_;
 
   StateRef state_;
   MemTable* memtable_ = nullptr;  // the first one of state_
-  Ordinal ordinal_;               // number of the last write since the boot
-  SequenceNumber last_;
-  std::deque<FrozenMemTable> frozen_;  // oldest first
+  Ordinal last_ordinal_;          // number of the last write since the boot
+  SequenceNumber last_sequence_;
+  std::deque<FrozenMemTable> frozen_memtables_;  // oldest first
   // Flushed memtables. They are kept until the next write, because a Slice that
   // Find returned may point into them.
-  std::vector<std::shared_ptr<MemTable>> flushed_;
+  std::vector<std::shared_ptr<MemTable>> flushed_memtables_;
 
   env::Mutex work_mutex_;
-  Journal::Base base_;  // which batches are in the tables
-  std::unique_ptr<MergeJob> flush_;
-  std::size_t flushing_ = 0;   // flush_ takes this many of frozen_
+  Journal::BaseCheckpoint journal_base_;  // which batches are in the tables
+  std::unique_ptr<MergeJob> flush_job_;
+  // flush_job_ takes this many of frozen_memtables_.
+  std::size_t flushing_count_ = 0;
   KeyRanges flushing_ranges_;  // the ranges that they delete
   std::unique_ptr<MergeJob> compaction_;
   CompactionPlan plan_;  // plan of the running compaction_
   bool compaction_due_ = false;
-  std::vector<std::uint64_t> to_reclaim_;  // table numbers for PlanReclaim
-  bool reclaimed_last_ = false;  // the last plan came from `to_reclaim_`
+  // Table numbers for PlanReclaim.
+  std::vector<std::uint64_t> tables_to_reclaim_;
+  // The last plan came from `tables_to_reclaim_`.
+  bool last_plan_was_reclaim_ = false;
   // Set if the last plan from PickCompaction failed on a full disk. It is
   // retried only when more than this many bytes are free. 0: the tables have
   // changed since then, so it is retried at once.
@@ -167,7 +170,7 @@ class LsmEngine : public StorageEngine {
 
   std::uint64_t checkpoints_ = 0;
   std::uint64_t merged_bytes_ = 0;
-  Nanos stalled_ = 0;
+  Nanos stall_time_ = 0;
 };
 
 }  // namespace wringer::storage::lsm

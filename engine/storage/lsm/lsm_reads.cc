@@ -113,23 +113,24 @@ void VisitTables(const TableSet& tables, Slice key, Look look) {
 // Searches the tables only. `*value` points into the block that `*pin` holds.
 // The caller keeps `tables` alive. May yield.
 absl::Status FindInTables(const TableSet& tables, Slice key, std::uint64_t hash,
-                          Found* found, Slice* value, BlockPin* pin) {
-  *found = Found::kNothing;
+                          KeyLookupResult* found, Slice* value, BlockPin* pin) {
+  *found = KeyLookupResult::kNotFound;
   absl::Status status;
   VisitTables(tables, key, [&](Table& table) {
     status = table.Get(key, hash, found, value, pin);
-    return status.ok() && *found == Found::kNothing;
+    return status.ok() && *found == KeyLookupResult::kNotFound;
   });
   return status;
 }
 
-Found FindInMemory(const State& state, Slice key, std::uint64_t hash,
-                   Ordinal at, Slice* value) {
+KeyLookupResult FindInMemory(const State& state, Slice key, std::uint64_t hash,
+                             Ordinal at, Slice* value) {
   for (const auto& memtable : state.memtables) {
-    const Found found = memtable->Get(key, hash, at, value);
-    if (found != Found::kNothing || WR_PLANTED(kLsmHidesFrozen)) return found;
+    const KeyLookupResult found = memtable->Get(key, hash, at, value);
+    if (found != KeyLookupResult::kNotFound || WR_PLANTED(kLsmHidesFrozen))
+      return found;
   }
-  return Found::kNothing;
+  return KeyLookupResult::kNotFound;
 }
 
 }  // namespace
@@ -137,7 +138,7 @@ Found FindInMemory(const State& state, Slice key, std::uint64_t hash,
 std::vector<std::unique_ptr<Source>> State::Sources(Ordinal at) const {
   std::vector<std::unique_ptr<Source>> sources;
   for (const auto& memtable : memtables) {
-    if (memtable->empty() && memtable->ranges().empty()) continue;
+    if (memtable->empty() && memtable->range_tombstones().empty()) continue;
     sources.push_back(std::make_unique<MemTableSource>(memtable, at));
   }
   for (const std::vector<RunRef>& runs : tables->levels) {
@@ -151,16 +152,17 @@ std::vector<std::unique_ptr<Source>> State::Sources(Ordinal at) const {
 absl::StatusOr<std::optional<std::string>> LsmEngine::Get(
     Slice key, const ReadView* view) {
   const StateRef state = view == nullptr ? state_ : LsmViewOf(view).state();
-  const Ordinal at = view == nullptr ? ordinal_ : LsmViewOf(view).ordinal();
+  const Ordinal at =
+      view == nullptr ? last_ordinal_ : LsmViewOf(view).ordinal();
   const std::uint64_t hash = Hash64(key);
   Slice value;
   BlockPin pin;
-  Found found = FindInMemory(*state, key, hash, at, &value);
-  if (found == Found::kNothing) {
+  KeyLookupResult found = FindInMemory(*state, key, hash, at, &value);
+  if (found == KeyLookupResult::kNotFound) {
     WR_RETURN_IF_ERROR(
         FindInTables(*state->tables, key, hash, &found, &value, &pin));
   }
-  if (found != Found::kValue) return std::optional<std::string>();
+  if (found != KeyLookupResult::kValue) return std::optional<std::string>();
   return std::optional<std::string>(std::in_place, value.data(), value.size());
 }
 
@@ -168,13 +170,14 @@ absl::StatusOr<std::optional<Slice>> LsmEngine::Find(Slice key,
                                                      std::string* buffer) {
   const std::uint64_t hash = Hash64(key);
   Slice value;
-  Found found = FindInMemory(*state_, key, hash, ordinal_, &value);
-  if (found == Found::kValue) return std::optional<Slice>(value);
-  if (found == Found::kDeleted) return std::optional<Slice>();
+  KeyLookupResult found =
+      FindInMemory(*state_, key, hash, last_ordinal_, &value);
+  if (found == KeyLookupResult::kValue) return std::optional<Slice>(value);
+  if (found == KeyLookupResult::kDeleted) return std::optional<Slice>();
   const std::shared_ptr<const TableSet> tables = state_->tables;
   BlockPin pin;
   WR_RETURN_IF_ERROR(FindInTables(*tables, key, hash, &found, &value, &pin));
-  if (found != Found::kValue) return std::optional<Slice>();
+  if (found != KeyLookupResult::kValue) return std::optional<Slice>();
   buffer->assign(value.data(), value.size());
   return std::optional<Slice>(*buffer);
 }
@@ -184,18 +187,19 @@ bool LsmEngine::TryFindInMemory(Slice key, std::string* buffer,
   const std::uint64_t hash = Hash64(key);
   Slice held;
   BlockPin pin;
-  Found found = FindInMemory(*state_, key, hash, ordinal_, &held);
-  const bool in_tables = found == Found::kNothing;
+  KeyLookupResult found =
+      FindInMemory(*state_, key, hash, last_ordinal_, &held);
+  const bool in_tables = found == KeyLookupResult::kNotFound;
   if (in_tables) {
     bool known = true;
     VisitTables(*state_->tables, key, [&](Table& table) {
       known = table.TryGetCached(key, hash, &found, &held, &pin);
-      return known && found == Found::kNothing;
+      return known && found == KeyLookupResult::kNotFound;
     });
     if (!known) return false;
   }
   value->reset();
-  if (found != Found::kValue) return true;
+  if (found != KeyLookupResult::kValue) return true;
   if (in_tables) {  // copy, because the cache may evict the block
     buffer->assign(held.data(), held.size());
     held = *buffer;
@@ -205,11 +209,12 @@ bool LsmEngine::TryFindInMemory(Slice key, std::string* buffer,
 }
 
 std::unique_ptr<ReadView> LsmEngine::NewReadView() {
-  return std::make_unique<LsmView>(state_, ordinal_, last_);
+  return std::make_unique<LsmView>(state_, last_ordinal_, last_sequence_);
 }
 
 std::unique_ptr<Iterator> LsmEngine::NewIterator(const ReadView* view) {
-  if (view == nullptr) return std::make_unique<LsmIterator>(state_, ordinal_);
+  if (view == nullptr)
+    return std::make_unique<LsmIterator>(state_, last_ordinal_);
   const LsmView& at = LsmViewOf(view);
   return std::make_unique<LsmIterator>(at.state(), at.ordinal());
 }

@@ -15,17 +15,18 @@ namespace wringer::storage::lsm {
 namespace {
 
 constexpr std::uint64_t kStepBytes = 256 << 10;
-constexpr std::uint64_t kNoBudget = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t kUnlimitedBudget =
+    std::numeric_limits<std::uint64_t>::max();
 constexpr std::size_t kRemovalsPerStep = 8;
 
 // The ranges that the runs delete. May yield.
-absl::StatusOr<KeyRanges> DeletedBy(const std::vector<RunRef>& runs) {
+absl::StatusOr<KeyRanges> RangesDeletedBy(const std::vector<RunRef>& runs) {
   KeyRanges deleted;
   for (const RunRef& run : runs) {
     for (const auto& table : run->tables) {
-      if (!table->meta().has_ranges) continue;
+      if (!table->meta().has_range_deletes) continue;
       WR_RETURN_IF_ERROR(table->Open());
-      deleted.AddAll(table->ranges());
+      deleted.AddAll(table->deleted_ranges());
     }
   }
   return deleted;
@@ -46,23 +47,24 @@ bool FitsOnDisk(const CompactionPlan& plan, const TableContext& space) {
 void AddToLevel(std::vector<TableMeta> tables, std::uint32_t level,
                 std::uint64_t run, Edit* edit) {
   for (TableMeta& meta : tables) {
-    edit->added.push_back(
+    edit->added_tables.push_back(
         {.level = level, .run = run, .meta = std::move(meta)});
   }
 }
 
 }  // namespace
 
-// Writes the new contents to new tables. Readers see them only after Commit.
+// Writes the new contents to new tables. Readers see them only after
+// CommitEdit.
 class TableReplacement : public Replacement {
  public:
   explicit TableReplacement(LsmEngine* engine)
       : engine_(engine),
-        space_(engine->space_),
-        writer_(engine->space_, KeyRanges()) {}
+        space_(engine->table_context_),
+        writer_(engine->table_context_, KeyRanges()) {}
   ~TableReplacement() override {
     for (const TableMeta& table : tables_)
-      space_->obsolete.insert(table.number);
+      space_->obsolete_tables.insert(table.number);
   }
   absl::Status Add(const WriteBatch& run) override {
     // Free the disk space of files left by an earlier attempt.
@@ -99,14 +101,14 @@ std::unique_ptr<Replacement> LsmEngine::Replace() {
 absl::Status LsmEngine::ReplaceContents(std::vector<TableMeta>* tables,
                                         SequenceNumber seq) {
   env::MutexLock lock(&work_mutex_);
-  WR_RETURN_IF_ERROR(journal_.latched());
+  WR_RETURN_IF_ERROR(journal_.latched_error());
   Edit state;
-  AddToLevel(*tables, kLevels - 1, space_->next_number++, &state);
-  state.base = {.generation = journal_.generation() + 1,
-                .sequence = seq,
-                .wal = journal_.id()};
+  AddToLevel(*tables, kLevels - 1, table_context_->next_table_number++, &state);
+  state.journal_base = {.generation = journal_.generation() + 1,
+                        .sequence = seq,
+                        .wal_id = journal_.id()};
   Tables removed;
-  auto fresh = TableSet().After(state, space_, &removed);
+  auto fresh = TableSet().WithEditApplied(state, table_context_, &removed);
   WR_CHECK(fresh.ok());
   const absl::Status written = RewriteManifest(state);
   if (absl::IsResourceExhausted(written)) return written;
@@ -115,19 +117,19 @@ absl::Status LsmEngine::ReplaceContents(std::vector<TableMeta>* tables,
     journal_.Latch(written);
     return absl::UnavailableError(written.message());
   }
-  flush_.reset();
-  EndCompaction();
-  frozen_.clear();
+  flush_job_.reset();
+  ResetCompaction();
+  frozen_memtables_.clear();
   for (const RunRef& run : RunsFrom(*state_->tables, 0)) {
-    for (const auto& table : run->tables) table->Retire();
+    for (const auto& table : run->tables) table->MarkObsolete();
   }
   auto next = std::make_shared<State>();
   next->memtables = {std::make_shared<MemTable>(options_.lsm.memtable_bytes)};
   memtable_ = next->memtables.front().get();
   state_ = std::move(next);
   InstallTables(*std::move(fresh));
-  base_ = state.base;
-  last_ = seq;
+  journal_base_ = state.journal_base;
+  last_sequence_ = seq;
   ++checkpoints_;
   journal_.DropBefore(journal_.end());
   journal_.StartGeneration(seq);
@@ -139,29 +141,30 @@ absl::Status LsmEngine::ReplaceContents(std::vector<TableMeta>* tables,
 // ---- steps ----
 
 bool LsmEngine::HasWork() const {
-  return !space_->obsolete.empty() || !frozen_.empty() ||
-         compaction_ != nullptr || compaction_due_ || !to_reclaim_.empty();
+  return !table_context_->obsolete_tables.empty() ||
+         !frozen_memtables_.empty() || compaction_ != nullptr ||
+         compaction_due_ || !tables_to_reclaim_.empty();
 }
 
 // Queues every table for PlanReclaim. Regular compactions might never free the
 // space of deleted data. A replica stores a user's deletion as a short value
 // (engine/replica/state/stored_value.h), so no level reaches its size limit.
 void LsmEngine::Reclaim() {
-  if (!to_reclaim_.empty()) return;
-  for (const TableInLevel& table : state_->tables->All()) {
-    to_reclaim_.push_back(table.meta.number);
+  if (!tables_to_reclaim_.empty()) return;
+  for (const TableInLevel& table : state_->tables->AllTables()) {
+    tables_to_reclaim_.push_back(table.meta.number);
   }
 }
 
 // Queues the tables that lie completely within a deleted range. Their level may
 // never be compacted again, and removing them needs no new table.
-void LsmEngine::ReclaimCovered(const KeyRanges& deleted) {
+void LsmEngine::QueueRangeDeletedTables(const KeyRanges& deleted) {
   for (const KeyRange& range : deleted.ranges()) {
     for (const RunRef& run : RunsFrom(*state_->tables, 0)) {
       for (const auto& table : run->Overlapping(range.begin, range.end)) {
         const TableMeta& meta = table->meta();
         if (range.begin <= meta.begin && meta.end <= range.end) {
-          to_reclaim_.push_back(meta.number);
+          tables_to_reclaim_.push_back(meta.number);
         }
       }
     }
@@ -171,24 +174,28 @@ void LsmEngine::ReclaimCovered(const KeyRanges& deleted) {
 absl::Status LsmEngine::Work() {
   env::MutexLock lock(&work_mutex_);
   RemoveObsoleteFiles();
-  WR_RETURN_IF_ERROR(journal_.latched());
-  if (!frozen_.empty()) return Flush(kStepBytes);
-  return compaction_ != nullptr || compaction_due_ || !to_reclaim_.empty()
+  WR_RETURN_IF_ERROR(journal_.latched_error());
+  if (!frozen_memtables_.empty()) return Flush(kStepBytes);
+  return compaction_ != nullptr || compaction_due_ ||
+                 !tables_to_reclaim_.empty()
              ? Compact()
              : absl::OkStatus();
 }
 
 void LsmEngine::RemoveObsoleteFiles() {
-  for (std::size_t i = 0; i < kRemovalsPerStep && !space_->obsolete.empty();
-       ++i) {
-    const std::uint64_t number = *space_->obsolete.begin();
-    space_->obsolete.erase(space_->obsolete.begin());
+  for (std::size_t i = 0;
+       i < kRemovalsPerStep && !table_context_->obsolete_tables.empty(); ++i) {
+    const std::uint64_t number = *table_context_->obsolete_tables.begin();
+    table_context_->obsolete_tables.erase(
+        table_context_->obsolete_tables.begin());
     if (WR_PLANTED(kLsmKeepsDeadTables)) continue;
-    const absl::Status removed = space_->files->Remove(space_->PathOf(number));
+    const absl::Status removed =
+        table_context_->files->Remove(table_context_->PathOf(number));
     if (!removed.ok() && !absl::IsNotFound(removed)) {
       failed_removals_.push_back(number);
     } else if (!failed_removals_.empty()) {  // the disk works again
-      space_->obsolete.insert(failed_removals_.begin(), failed_removals_.end());
+      table_context_->obsolete_tables.insert(failed_removals_.begin(),
+                                             failed_removals_.end());
       failed_removals_.clear();
     }
   }
@@ -196,14 +203,16 @@ void LsmEngine::RemoveObsoleteFiles() {
 
 absl::Status LsmEngine::Checkpoint() {
   env::MutexLock lock(&work_mutex_);
-  WR_RETURN_IF_ERROR(journal_.latched());
-  const SequenceNumber upto = last_;
-  if (upto > base_.sequence &&
-      (frozen_.empty() || frozen_.back().last < upto)) {
-    Freeze();
+  WR_RETURN_IF_ERROR(journal_.latched_error());
+  const SequenceNumber upto = last_sequence_;
+  if (upto > journal_base_.sequence &&
+      (frozen_memtables_.empty() ||
+       frozen_memtables_.back().last_sequence < upto)) {
+    FreezeMemTable();
   }
-  while (!frozen_.empty() && frozen_.front().last <= upto) {
-    WR_RETURN_IF_ERROR(Flush(kNoBudget));
+  while (!frozen_memtables_.empty() &&
+         frozen_memtables_.front().last_sequence <= upto) {
+    WR_RETURN_IF_ERROR(Flush(kUnlimitedBudget));
   }
   // Counts a checkpoint even if earlier flushes had done all the work.
   ++checkpoints_;
@@ -220,49 +229,52 @@ void LsmEngine::StartFlush() {
   std::vector<std::unique_ptr<Source>> sources;  // from new to old
   std::uint64_t bytes = 0;
   flushing_ranges_ = {};
-  for (const FrozenMemTable& frozen : frozen_) {
+  for (const FrozenMemTable& frozen : frozen_memtables_) {
     bytes += frozen.table->bytes();
-    if (!sources.empty() && !FitsOnDisk(bytes, *space_)) break;
-    sources.insert(sources.begin(),
-                   std::make_unique<MemTableSource>(frozen.table, ordinal_));
-    flushing_ranges_.AddAll(frozen.table->ranges().All(ordinal_));
+    if (!sources.empty() && !FitsOnDisk(bytes, *table_context_)) break;
+    sources.insert(sources.begin(), std::make_unique<MemTableSource>(
+                                        frozen.table, last_ordinal_));
+    flushing_ranges_.AddAll(
+        frozen.table->range_tombstones().DeletedRangesAt(last_ordinal_));
   }
-  flushing_ = sources.size();
-  flush_ =
-      std::make_unique<MergeJob>(space_, std::move(sources), flushing_ranges_,
-                                 RunsFrom(*state_->tables, 0));
+  flushing_count_ = sources.size();
+  flush_job_ = std::make_unique<MergeJob>(table_context_, std::move(sources),
+                                          flushing_ranges_,
+                                          RunsFrom(*state_->tables, 0));
   if (TraceEnabled()) Trace("storage.flush", "begins");
 }
 
 absl::Status LsmEngine::Flush(std::uint64_t budget) {
-  if (flush_ == nullptr) StartFlush();
-  auto done = flush_->Step(budget);
+  if (flush_job_ == nullptr) StartFlush();
+  auto done = flush_job_->Step(budget);
   if (done.ok() && !*done) return absl::OkStatus();
   const absl::Status status = done.ok() ? FinishFlush() : done.status();
-  flush_.reset();
+  flush_job_.reset();
   return status;
 }
 
 absl::Status LsmEngine::FinishFlush() {
-  const FrozenMemTable frozen = frozen_[flushing_ - 1];  // the newest
-  const std::uint64_t bytes = flush_->bytes();
-  WR_ASSIGN_OR_RETURN(auto tables, flush_->Finish());
-  // `barrier_` waits until the replicated log is durable up to these batches.
-  // At boot they come from the journal, so they are durable already.
-  if (barrier_ && opened_) barrier_(frozen.last);
+  // The newest.
+  const FrozenMemTable frozen = frozen_memtables_[flushing_count_ - 1];
+  const std::uint64_t bytes = flush_job_->bytes();
+  WR_ASSIGN_OR_RETURN(auto tables, flush_job_->Finish());
+  // `log_barrier_` waits until the replicated log is durable up to these
+  // batches. At boot they come from the journal, so they are durable already.
+  if (log_barrier_ && opened_) log_barrier_(frozen.last_sequence);
   const wal::WalId wal = journal_.id();
-  Edit edit{.base = {.generation = journal_.generation(),
-                     .sequence = frozen.last,
-                     .wal = wal == wal::WalId{} ? base_.wal : wal}};
-  AddToLevel(std::move(tables), 0, space_->next_number++, &edit);
-  WR_RETURN_IF_ERROR(Commit(std::move(edit)));
-  ReclaimCovered(flushing_ranges_);
+  Edit edit{.journal_base = {
+                .generation = journal_.generation(),
+                .sequence = frozen.last_sequence,
+                .wal_id = wal == wal::WalId{} ? journal_base_.wal_id : wal}};
+  AddToLevel(std::move(tables), 0, table_context_->next_table_number++, &edit);
+  WR_RETURN_IF_ERROR(CommitEdit(std::move(edit)));
+  QueueRangeDeletedTables(flushing_ranges_);
   auto state = std::make_shared<State>(*state_);
-  for (std::size_t i = 0; i < flushing_; ++i) {
-    WR_CHECK(state->memtables.back() == frozen_.front().table);
+  for (std::size_t i = 0; i < flushing_count_; ++i) {
+    WR_CHECK(state->memtables.back() == frozen_memtables_.front().table);
     state->memtables.pop_back();
-    flushed_.push_back(frozen_.front().table);
-    frozen_.pop_front();
+    flushed_memtables_.push_back(frozen_memtables_.front().table);
+    frozen_memtables_.pop_front();
   }
   state_ = std::move(state);
   flush_retry_threshold_ = 0;
@@ -271,7 +283,8 @@ absl::Status LsmEngine::FinishFlush() {
   WR_MARK(kLsmFlushed);
   if (TraceEnabled()) {
     Trace("storage.flush",
-          absl::StrCat("sequence=", frozen.last.value(), " bytes=", bytes));
+          absl::StrCat("sequence=", frozen.last_sequence.value(),
+                       " bytes=", bytes));
   }
   return absl::OkStatus();
 }
@@ -279,92 +292,96 @@ absl::Status LsmEngine::FinishFlush() {
 // ---- compaction ----
 
 // Chooses the next plan: a regular compaction, or a rewrite of a table from
-// `to_reclaim_`. Leaves `plan_` empty if PlanReclaim has no plan for that
-// table.
-absl::Status LsmEngine::BeginCompaction() {
-  if (retry_above_free_bytes_ && compaction_due_ && !to_reclaim_.empty() &&
-      FitsOnDisk(*PickCompaction(*state_->tables, options_.lsm), *space_)) {
+// `tables_to_reclaim_`. Leaves `plan_` empty if PlanReclaim has no plan for
+// that table.
+absl::Status LsmEngine::PlanAndStartCompaction() {
+  if (retry_above_free_bytes_ && compaction_due_ &&
+      !tables_to_reclaim_.empty() &&
+      FitsOnDisk(*PickCompaction(*state_->tables, options_.lsm),
+                 *table_context_)) {
     retry_above_free_bytes_.reset();
   }
   // Rewrites and regular compactions take turns. While the regular compaction
   // waits for disk space, rewrites come first, because they free space.
-  reclaimed_last_ =
-      !to_reclaim_.empty() &&
-      (retry_above_free_bytes_ || !compaction_due_ || !reclaimed_last_);
-  if (reclaimed_last_) {
-    plan_ = PlanReclaim(*state_->tables, to_reclaim_.back())
+  last_plan_was_reclaim_ =
+      !tables_to_reclaim_.empty() &&
+      (retry_above_free_bytes_ || !compaction_due_ || !last_plan_was_reclaim_);
+  if (last_plan_was_reclaim_) {
+    plan_ = PlanReclaim(*state_->tables, tables_to_reclaim_.back())
                 .value_or(CompactionPlan());
-    to_reclaim_.pop_back();
+    tables_to_reclaim_.pop_back();
   } else if (retry_above_free_bytes_ > 0u &&
-             space_->files->FreeBytes() <= *retry_above_free_bytes_) {
+             table_context_->files->FreeBytes() <= *retry_above_free_bytes_) {
     return absl::ResourceExhaustedError("a compaction waits for disk space");
   } else {
     plan_ = PickCompaction(*state_->tables, options_.lsm).value();
   }
-  return plan_.inputs.empty() || plan_.move ? absl::OkStatus()
-                                            : StartCompaction();
+  return plan_.inputs.empty() || plan_.is_trivial_move ? absl::OkStatus()
+                                                       : StartCompaction();
 }
 
 absl::Status LsmEngine::Compact() {
-  if (compaction_ == nullptr) WR_RETURN_IF_ERROR(BeginCompaction());
+  if (compaction_ == nullptr) WR_RETURN_IF_ERROR(PlanAndStartCompaction());
   if (plan_.inputs.empty()) return absl::OkStatus();
   const absl::StatusOr<bool> done =
-      plan_.move ? true : compaction_->Step(kStepBytes);
+      plan_.is_trivial_move ? true : compaction_->Step(kStepBytes);
   if (done.ok() && !*done) return absl::OkStatus();
   const bool measured = std::exchange(plan_.dry_run, false);
-  if (done.ok() && measured && compaction_->DropsEnough())
+  if (done.ok() && measured && compaction_->DropsEnoughBytes())
     return StartCompaction();
-  const std::uint64_t written = plan_.move ? 0 : compaction_->bytes();
+  const std::uint64_t written =
+      plan_.is_trivial_move ? 0 : compaction_->bytes();
   const absl::Status status =
       done.ok() && !measured ? FinishCompaction() : done.status();
-  EndCompaction();
-  if (!reclaimed_last_) retry_above_free_bytes_.reset();
+  ResetCompaction();
+  if (!last_plan_was_reclaim_) retry_above_free_bytes_.reset();
   if (absl::IsResourceExhausted(status)) {
-    if (!reclaimed_last_) retry_above_free_bytes_ = written;
+    if (!last_plan_was_reclaim_) retry_above_free_bytes_ = written;
     // Remove the unfinished tables now, because the log needs their space.
-    while (!space_->obsolete.empty()) RemoveObsoleteFiles();
+    while (!table_context_->obsolete_tables.empty()) RemoveObsoleteFiles();
   }
   return status;
 }
 
 // Releases the tables that were merged.
-void LsmEngine::EndCompaction() {
+void LsmEngine::ResetCompaction() {
   compaction_.reset();
   plan_ = {};
 }
 
 absl::Status LsmEngine::StartCompaction() {
   compaction_.reset();
-  WR_ASSIGN_OR_RETURN(const KeyRanges deleted, DeletedBy(plan_.inputs));
-  WR_ASSIGN_OR_RETURN(KeyRanges hidden, DeletedBy(plan_.newer));
-  compaction_ = std::make_unique<MergeJob>(space_, SourcesOf(plan_.inputs),
-                                           deleted, plan_.older, plan_.newer,
-                                           std::move(hidden), plan_.dry_run);
+  WR_ASSIGN_OR_RETURN(const KeyRanges deleted, RangesDeletedBy(plan_.inputs));
+  WR_ASSIGN_OR_RETURN(KeyRanges hidden, RangesDeletedBy(plan_.newer_runs));
+  compaction_ = std::make_unique<MergeJob>(
+      table_context_, SourcesOf(plan_.inputs), deleted, plan_.older_runs,
+      plan_.newer_runs, std::move(hidden), plan_.dry_run);
   if (TraceEnabled()) Trace("storage.compaction", "begins");
   return absl::OkStatus();
 }
 
 absl::Status LsmEngine::FinishCompaction() {
-  Edit edit{.base = base_};
+  Edit edit{.journal_base = journal_base_};
   std::vector<TableMeta> outputs;
   for (const RunRef& run : plan_.inputs) {
     for (const auto& table : run->tables) {
-      edit.removed.push_back(table->meta().number);
-      if (plan_.move) outputs.push_back(table->meta());
+      edit.removed_tables.push_back(table->meta().number);
+      if (plan_.is_trivial_move) outputs.push_back(table->meta());
     }
   }
   std::uint64_t written = 0;
-  if (!plan_.move) {
+  if (!plan_.is_trivial_move) {
     written = compaction_->bytes();
     WR_ASSIGN_OR_RETURN(outputs, compaction_->Finish());
   }
-  const std::uint64_t run =
-      plan_.output_run > 0 ? plan_.output_run : space_->next_number++;
+  const std::uint64_t run = plan_.output_run > 0
+                                ? plan_.output_run
+                                : table_context_->next_table_number++;
   AddToLevel(std::move(outputs), plan_.output_level, run, &edit);
-  const std::size_t inputs = edit.removed.size();
-  WR_RETURN_IF_ERROR(Commit(std::move(edit)));
+  const std::size_t inputs = edit.removed_tables.size();
+  WR_RETURN_IF_ERROR(CommitEdit(std::move(edit)));
   merged_bytes_ += written;
-  if (plan_.move) {
+  if (plan_.is_trivial_move) {
     WR_MARK(kLsmMoved);
   } else {
     WR_MARK(kLsmCompacted);
@@ -379,30 +396,33 @@ absl::Status LsmEngine::FinishCompaction() {
 
 // ---- manifest ----
 
-absl::Status LsmEngine::Commit(Edit edit) {
+absl::Status LsmEngine::CommitEdit(Edit edit) {
   Tables removed;
-  auto tables = state_->tables->After(edit, space_, &removed);
+  auto tables = state_->tables->WithEditApplied(edit, table_context_, &removed);
   WR_CHECK(tables.ok());
-  edit.next_number = space_->next_number;
+  edit.next_table_number = table_context_->next_table_number;
   if (WR_MUTANT(kLsmRemovesTooEarly)) {
     for (const auto& table : removed) {
-      space_->files->Remove(space_->PathOf(table->meta().number)).IgnoreError();
+      table_context_->files
+          ->Remove(table_context_->PathOf(table->meta().number))
+          .IgnoreError();
     }
   }
   const absl::Status written = WriteManifest(edit, **tables);
   if (!written.ok()) {
-    for (const TableInLevel& table : edit.added) {
+    for (const TableInLevel& table : edit.added_tables) {
       // A table that only changes its level is still in use.
-      const bool moved = std::find(edit.removed.begin(), edit.removed.end(),
-                                   table.meta.number) != edit.removed.end();
+      const bool moved =
+          std::find(edit.removed_tables.begin(), edit.removed_tables.end(),
+                    table.meta.number) != edit.removed_tables.end();
       if (!moved) possibly_listed_tables_.push_back(table.meta.number);
     }
     if (absl::IsResourceExhausted(written)) return written;
     journal_.Latch(written);
     return absl::UnavailableError(written.message());
   }
-  base_ = edit.base;
-  for (const auto& table : removed) table->Retire();
+  journal_base_ = edit.journal_base;
+  for (const auto& table : removed) table->MarkObsolete();
   InstallTables(*std::move(tables));
   return absl::OkStatus();
 }
@@ -410,13 +430,14 @@ absl::Status LsmEngine::Commit(Edit edit) {
 absl::Status LsmEngine::WriteManifest(const Edit& edit,
                                       const TableSet& tables) {
   if (manifest_.CanAppend()) return manifest_.Append(edit);
-  return RewriteManifest({.base = edit.base, .added = tables.All()});
+  return RewriteManifest(
+      {.journal_base = edit.journal_base, .added_tables = tables.AllTables()});
 }
 
 absl::Status LsmEngine::RewriteManifest(const Edit& state) {
   WR_RETURN_IF_ERROR(manifest_.Rewrite(state));
-  space_->obsolete.insert(possibly_listed_tables_.begin(),
-                          possibly_listed_tables_.end());
+  table_context_->obsolete_tables.insert(possibly_listed_tables_.begin(),
+                                         possibly_listed_tables_.end());
   possibly_listed_tables_.clear();
   return absl::OkStatus();
 }

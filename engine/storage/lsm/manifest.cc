@@ -85,7 +85,7 @@ TableMeta DecodeTableMeta(Reader* r) {
   meta.entries = r->Varint();
   const std::uint8_t flags = r->U8();
   if (flags > (kHasRanges | kHasDeletions)) r->Fail();
-  meta.has_ranges = (flags & kHasRanges) != 0;
+  meta.has_range_deletes = (flags & kHasRanges) != 0;
   if ((flags & kHasDeletions) != 0) meta.deletions = r->Varint();
   meta.begin = std::string(r->Bytes());
   meta.end = std::string(r->Bytes());
@@ -100,20 +100,20 @@ TableMeta DecodeTableMeta(Reader* r) {
 std::string EncodeEdit(const Edit& edit) {
   std::string bytes;
   Writer w(&bytes);
-  w.Varint(edit.base.generation);
-  w.Id(edit.base.sequence);
-  w.U64(edit.base.wal.value());
-  w.Varint(edit.next_number);
-  w.Varint(edit.removed.size());
-  for (const std::uint64_t number : edit.removed) w.Varint(number);
-  w.Varint(edit.added.size());
-  for (const TableInLevel& table : edit.added) {
+  w.Varint(edit.journal_base.generation);
+  w.Id(edit.journal_base.sequence);
+  w.U64(edit.journal_base.wal_id.value());
+  w.Varint(edit.next_table_number);
+  w.Varint(edit.removed_tables.size());
+  for (const std::uint64_t number : edit.removed_tables) w.Varint(number);
+  w.Varint(edit.added_tables.size());
+  for (const TableInLevel& table : edit.added_tables) {
     w.Varint(table.level);
     w.Varint(table.run);
     w.Varint(table.meta.number);
     w.Varint(table.meta.bytes);
     w.Varint(table.meta.entries);
-    w.U8(std::uint8_t((table.meta.has_ranges ? kHasRanges : 0) |
+    w.U8(std::uint8_t((table.meta.has_range_deletes ? kHasRanges : 0) |
                       (table.meta.deletions > 0 ? kHasDeletions : 0)));
     if (table.meta.deletions > 0) w.Varint(table.meta.deletions);
     w.Bytes(table.meta.begin);
@@ -126,12 +126,13 @@ std::string EncodeEdit(const Edit& edit) {
 bool DecodeEdit(Slice bytes, Edit* edit) {
   *edit = {};
   Reader r(bytes);
-  edit->base.generation = r.Varint();
-  edit->base.sequence = r.As<SequenceNumber>();
-  edit->base.wal = wal::WalId(r.U64());
-  edit->next_number = r.Varint();
+  edit->journal_base.generation = r.Varint();
+  edit->journal_base.sequence = r.ReadId<SequenceNumber>();
+  edit->journal_base.wal_id = wal::WalId(r.U64());
+  edit->next_table_number = r.Varint();
   const std::size_t removed = r.Count(/*min_bytes=*/1);
-  for (std::size_t i = 0; i < removed; ++i) edit->removed.push_back(r.Varint());
+  for (std::size_t i = 0; i < removed; ++i)
+    edit->removed_tables.push_back(r.Varint());
   const std::size_t added = r.Count(/*min_bytes=*/8);
   for (std::size_t i = 0; i < added && r.ok(); ++i) {
     TableInLevel table;
@@ -140,7 +141,7 @@ bool DecodeEdit(Slice bytes, Edit* edit) {
     table.level = static_cast<std::uint32_t>(level);
     table.run = r.Varint();
     table.meta = DecodeTableMeta(&r);
-    edit->added.push_back(std::move(table));
+    edit->added_tables.push_back(std::move(table));
   }
   return r.done();
 }
@@ -182,8 +183,9 @@ absl::StatusOr<ManifestContents> ParseManifest(Slice bytes) {
 // ---- file ----
 
 absl::StatusOr<std::optional<ManifestContents>> Manifest::Read() {
-  auto file = space_->files->Open(
-      absl::StrCat(space_->directory, kManifestName), {.read_only = true});
+  auto file = table_context_->files->Open(
+      absl::StrCat(table_context_->directory, kManifestName),
+      {.read_only = true});
   if (absl::IsNotFound(file.status())) {
     return std::optional<ManifestContents>();
   }
@@ -201,13 +203,14 @@ absl::StatusOr<std::optional<ManifestContents>> Manifest::Read() {
     contents = read();
   }
   WR_RETURN_IF_ERROR(contents.status());
-  edits_ = contents->edits.size();
+  synced_edit_count_ = contents->edits.size();
   return std::optional<ManifestContents>(*std::move(contents));
 }
 
 absl::Status Manifest::Verify(std::uint64_t* bytes) {
-  auto file = DeviceFile::Open(space_->files,
-                               absl::StrCat(space_->directory, kManifestName));
+  auto file =
+      DeviceFile::Open(table_context_->files,
+                       absl::StrCat(table_context_->directory, kManifestName));
   if (absl::IsNotFound(file.status())) {
     return ManifestCorruptionError(0, "the file is missing");
   }
@@ -217,7 +220,7 @@ absl::Status Manifest::Verify(std::uint64_t* bytes) {
   *bytes += manifest.size();
   if (manifest == verified_bytes_) return absl::OkStatus();
   WR_ASSIGN_OR_RETURN(const ManifestContents found, ParseManifest(manifest));
-  if (found.edits.size() < edits_) {
+  if (found.edits.size() < synced_edit_count_) {
     return ManifestCorruptionError(manifest.size() - found.torn_bytes,
                                    "a synced edit is missing");
   }
@@ -227,13 +230,14 @@ absl::Status Manifest::Verify(std::uint64_t* bytes) {
 
 bool Manifest::CanAppend() const {
   return file_ != nullptr &&
-         end_ <= std::max(kMaxEditBytes, 2 * state_bytes_) + state_bytes_;
+         end_offset_ <= std::max(kMaxEditBytes, 2 * size_after_rewrite_) +
+                            size_after_rewrite_;
 }
 
 absl::Status Manifest::Append(const Edit& edit) {
   WR_CHECK(CanAppend());
-  const std::string record = EncodeRecord(id_, end_, EncodeEdit(edit));
-  absl::Status status = file_->WriteAt(end_, record);
+  const std::string record = EncodeRecord(id_, end_offset_, EncodeEdit(edit));
+  absl::Status status = file_->WriteAt(end_offset_, record);
   if (status.ok()) status = file_->DataSync();
   if (!status.ok()) {
     file_.reset();
@@ -241,27 +245,27 @@ absl::Status Manifest::Append(const Edit& edit) {
                ? status
                : absl::UnavailableError(status.message());
   }
-  end_ += record.size();
-  ++edits_;
+  end_offset_ += record.size();
+  ++synced_edit_count_;
   verified_bytes_.clear();
-  space_->bytes_written += record.size();
-  ++space_->syncs;
+  table_context_->bytes_written += record.size();
+  ++table_context_->syncs;
   Seal();
   return absl::OkStatus();
 }
 
 absl::Status Manifest::Rewrite(const Edit& state) {
-  id_ = space_->next_number++;
+  id_ = table_context_->next_table_number++;
   file_.reset();
   Edit whole = state;
-  whole.next_number = space_->next_number;
+  whole.next_table_number = table_context_->next_table_number;
   std::string bytes = EncodeManifestHeader(id_);
   bytes += EncodeRecord(id_, bytes.size(), EncodeEdit(whole));
   WR_RETURN_IF_ERROR(Replace(bytes));
-  state_bytes_ = end_ = bytes.size();
-  space_->bytes_written += bytes.size();
-  space_->syncs += 2;
-  if (space_->files->Device().power_safe_overwrite) {
+  size_after_rewrite_ = end_offset_ = bytes.size();
+  table_context_->bytes_written += bytes.size();
+  table_context_->syncs += 2;
+  if (table_context_->files->Device().power_safe_overwrite) {
     Seal();
   } else {
     file_.reset();  // a torn seal or edit could destroy the record before it
@@ -270,16 +274,18 @@ absl::Status Manifest::Rewrite(const Edit& state) {
 }
 
 absl::Status Manifest::Replace(const std::string& bytes) {
-  const std::string name = absl::StrCat(space_->directory, kManifestName);
+  const std::string name =
+      absl::StrCat(table_context_->directory, kManifestName);
   const std::string temporary = name + ".tmp";
-  WR_ASSIGN_OR_RETURN(
-      auto file,
-      space_->files->Open(temporary, {.create = true, .truncate = true}));
+  WR_ASSIGN_OR_RETURN(auto file,
+                      table_context_->files->Open(
+                          temporary, {.create = true, .truncate = true}));
   WR_RETURN_IF_ERROR(file->WriteAt(0, bytes));
   WR_RETURN_IF_ERROR(file->Sync());
-  edits_ = 1;
-  absl::Status named = space_->files->Rename(temporary, name);
-  if (named.ok()) named = space_->files->SyncDirectory(space_->directory);
+  synced_edit_count_ = 1;
+  absl::Status named = table_context_->files->Rename(temporary, name);
+  if (named.ok())
+    named = table_context_->files->SyncDirectory(table_context_->directory);
   // After an error here, either the old or the new file may survive a crash.
   if (!named.ok()) return absl::UnavailableError(named.message());
   file_ = std::move(file);
@@ -287,9 +293,9 @@ absl::Status Manifest::Replace(const std::string& bytes) {
 }
 
 void Manifest::Seal() {
-  const std::string seal = EncodeRecord(id_, end_, {});
-  if (file_->WriteAt(end_, seal).ok()) {
-    end_ += seal.size();
+  const std::string seal = EncodeRecord(id_, end_offset_, {});
+  if (file_->WriteAt(end_offset_, seal).ok()) {
+    end_offset_ += seal.size();
   } else {
     file_.reset();  // the next edit begins a new file
   }

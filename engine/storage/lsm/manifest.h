@@ -47,11 +47,12 @@ struct TableInLevel {
 };
 
 struct Edit {
-  Journal::Base base = {};  // says which batches are in the tables
-  std::uint64_t next_number = 1;
-  // Applied before `added`; a moved table is in both.
-  std::vector<std::uint64_t> removed = {};
-  std::vector<TableInLevel> added = {};
+  // Says which batches are in the tables.
+  Journal::BaseCheckpoint journal_base = {};
+  std::uint64_t next_table_number = 1;
+  // Applied before `added_tables`; a moved table is in both.
+  std::vector<std::uint64_t> removed_tables = {};
+  std::vector<TableInLevel> added_tables = {};
 };
 
 std::string EncodeEdit(const Edit& edit);
@@ -74,7 +75,7 @@ absl::StatusOr<ManifestContents> ParseManifest(Slice bytes);
 // unknown, and nothing more may be written.
 class Manifest {
  public:
-  explicit Manifest(TableContext* space) : space_(space) {}
+  explicit Manifest(TableContext* space) : table_context_(space) {}
 
   // Returns nullopt if there is no manifest. Read, Append and Rewrite may
   // yield.
@@ -92,13 +93,14 @@ class Manifest {
   absl::Status Replace(const std::string& bytes);
   void Seal();
 
-  TableContext* const space_;
+  TableContext* const table_context_;
   std::unique_ptr<env::File> file_;  // null: before Rewrite or after an error
   std::uint64_t id_ = 0;
-  std::uint64_t end_ = 0;
-  std::size_t edits_ = 0;  // the file has at least this many synced edits
-  std::uint64_t state_bytes_ = 0;  // file size after the last Rewrite
-  std::string verified_bytes_;     // the bytes that Verify checked last
+  std::uint64_t end_offset_ = 0;
+  // The file has at least this many synced edits.
+  std::size_t synced_edit_count_ = 0;
+  std::uint64_t size_after_rewrite_ = 0;  // file size after the last Rewrite
+  std::string verified_bytes_;            // the bytes that Verify checked last
 };
 
 }  // namespace wringer::storage::lsm

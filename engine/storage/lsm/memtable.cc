@@ -16,8 +16,8 @@ namespace {
 
 constexpr std::size_t kAlignment = 8;
 constexpr std::uint64_t kTypicalEntryBytes = 160;
-// Limits one call of Link to a few milliseconds.
-constexpr std::size_t kMaxUnlinked = 64 << 10;
+// Limits one call of LinkPendingNodes to a few milliseconds.
+constexpr std::size_t kMaxUnlinkedNodes = 64 << 10;
 constexpr std::uint32_t kTombstoneSize =
     std::numeric_limits<std::uint32_t>::max();
 
@@ -37,15 +37,15 @@ void PrefetchNode(const void* node) {
 char* Arena::Allocate(std::size_t bytes) {
   bytes = (bytes + kAlignment - 1) & ~(kAlignment - 1);
   bytes_ += bytes;
-  if (bytes > left_) [[unlikely]] {
+  if (bytes > remaining_bytes_) [[unlikely]] {
     return AllocateBlock(bytes);
   }
-  char* const at = at_;
-  at_ += bytes;
-  left_ -= bytes;
+  char* const at = next_free_;
+  next_free_ += bytes;
+  remaining_bytes_ -= bytes;
   // Prefetch the memory for the next allocations.
-  if (left_ > 512) {
-    for (int i = 320; i < 512; i += 64) __builtin_prefetch(at_ + i, 1);
+  if (remaining_bytes_ > 512) {
+    for (int i = 320; i < 512; i += 64) __builtin_prefetch(next_free_ + i, 1);
   }
   return at;
 }
@@ -57,8 +57,8 @@ char* Arena::AllocateBlock(std::size_t bytes) {
   blocks_.push_back(std::make_unique_for_overwrite<char[]>(size));
   char* const block = blocks_.back().get();
   if (!large) {
-    at_ = block + bytes;
-    left_ = size - bytes;
+    next_free_ = block + bytes;
+    remaining_bytes_ = size - bytes;
   }
   return block;
 }
@@ -98,16 +98,17 @@ struct MemTable::Node {
 MemTable::MemTable(std::uint64_t expected_bytes)
     : arena_(std::clamp<std::size_t>(expected_bytes / 8, 1 << 10, 256 << 10)),
       head_(NewNode({}, {}, false, Ordinal{0}, kMaxHeight)),
-      empty_bytes_(arena_.bytes()) {
-  newest_.reserve(
+      initial_arena_bytes_(arena_.bytes()) {
+  newest_nodes_.reserve(
       std::min<std::uint64_t>(expected_bytes / kTypicalEntryBytes, 1 << 19));
 }
 
-std::size_t MemTable::ByKey::operator()(NewestNode newest) const {
+std::size_t MemTable::KeyHashAndEqual::operator()(NewestNode newest) const {
   return Hash64(newest.node->key());
 }
 
-bool MemTable::ByKey::operator()(NewestNode a, const HashedKey& b) const {
+bool MemTable::KeyHashAndEqual::operator()(NewestNode a,
+                                           const HashedKey& b) const {
   return a.node->key() == b.key;
 }
 
@@ -133,7 +134,7 @@ MemTable::Node* MemTable::NewNode(Slice key, Slice value, bool deleted,
 // One node in four reaches the next level.
 int MemTable::RandomHeight() {
   const std::uint64_t draw =
-      MulFold(++draws_ * 0x9e3779b97f4a7c15, 0xd6e8feb86659fd93);
+      MulFold(++random_counter_ * 0x9e3779b97f4a7c15, 0xd6e8feb86659fd93);
   const int height = 1 + std::countr_zero(draw | (1ull << 62)) / 2;
   return std::min(height, kMaxHeight);
 }
@@ -146,11 +147,12 @@ void MemTable::Insert(const Write& write, std::uint64_t hash, Ordinal ordinal) {
   const int height = RandomHeight();
   Node* const added = NewNode(write.key, deletes ? Slice() : Slice(write.value),
                               deletes, ordinal, height);
-  newest_
+  newest_nodes_
       .lazy_emplace(HashedKey{write.key, hash},
                     [added](const auto& make) { make(NewestNode{added}); })
       ->node = added;
-  unlinked_.push_back({.node = added, .height = height, .head = 0});
+  unlinked_nodes_.push_back(
+      {.node = added, .height = height, .sort_prefix = 0});
   ++entries_;
   deletions_ += deletes;
 }
@@ -163,17 +165,18 @@ void MemTable::Apply(absl::Span<const Write> writes, Ordinal* last) {
     writes.remove_prefix(part.size());
     for (std::size_t i = 0; i < part.size(); ++i) {
       hashes[i] = Hash64(part[i].key);
-      newest_.prefetch(HashedKey{part[i].key, hashes[i]});
+      newest_nodes_.prefetch(HashedKey{part[i].key, hashes[i]});
     }
     for (std::size_t i = 0; i < part.size(); ++i) {
       Insert(part[i], hashes[i], ++*last);
     }
   }
-  if (unlinked_.size() >= kMaxUnlinked) Link();
+  if (unlinked_nodes_.size() >= kMaxUnlinkedNodes) LinkPendingNodes();
 }
 
-// Each pass copies the eight key bytes after the common prefix into `head` and
-// sorts by them, so comparisons do not have to read the nodes.
+// Each pass copies the eight key bytes after the common prefix into
+// `sort_prefix` and sorts by them, so comparisons do not have to read the
+// nodes.
 void MemTable::Sort(absl::Span<UnlinkedNode> nodes, std::size_t common,
                     int passes) {
   constexpr std::size_t kFew = 8;
@@ -185,31 +188,34 @@ void MemTable::Sort(absl::Span<UnlinkedNode> nodes, std::size_t common,
   Slice prefix = nodes.front().node->key().substr(common);
   for (const UnlinkedNode& one : nodes) {
     const Slice rest = one.node->key().substr(common);
-    prefix = prefix.substr(0, CommonPrefix(prefix, rest));
+    prefix = prefix.substr(0, CommonPrefixLength(prefix, rest));
   }
   common += prefix.size();
   for (UnlinkedNode& one : nodes)
-    one.head = KeyPrefixAsInt(one.node->key().substr(common));
+    one.sort_prefix = KeyPrefixAsInt(one.node->key().substr(common));
   std::sort(nodes.begin(), nodes.end(),
-            [](auto& a, auto& b) { return a.head < b.head; });
+            [](auto& a, auto& b) { return a.sort_prefix < b.sort_prefix; });
   for (std::size_t begin = 0, end = 0; begin < nodes.size(); begin = end) {
-    while (end < nodes.size() && nodes[end].head == nodes[begin].head) ++end;
+    while (end < nodes.size() &&
+           nodes[end].sort_prefix == nodes[begin].sort_prefix)
+      ++end;
     if (end - begin == 1) continue;
     Sort(nodes.subspan(begin, end - begin), common,
          end - begin == nodes.size() ? 0 : passes - 1);
   }
 }
 
-void MemTable::Link() const {
+void MemTable::LinkPendingNodes() const {
   constexpr int kPasses = 4;
   constexpr std::size_t kAhead = 8;
-  Sort(absl::MakeSpan(unlinked_), 0, kPasses);
+  Sort(absl::MakeSpan(unlinked_nodes_), 0, kPasses);
   // For each level, the last node at or before the most recently linked node.
   std::array<Node*, kMaxHeight> before;
   before.fill(head_);
-  for (std::size_t i = 0; i < unlinked_.size(); ++i) {
-    if (i + kAhead < unlinked_.size()) PrefetchNode(unlinked_[i + kAhead].node);
-    Node* const added = unlinked_[i].node;
+  for (std::size_t i = 0; i < unlinked_nodes_.size(); ++i) {
+    if (i + kAhead < unlinked_nodes_.size())
+      PrefetchNode(unlinked_nodes_[i + kAhead].node);
+    Node* const added = unlinked_nodes_[i].node;
     const auto passes = [added](Node* node, int level) {
       const Node* const next = node->next(level);
       return next != nullptr && next->Before(added->key(), added->ordinal);
@@ -225,14 +231,14 @@ void MemTable::Link() const {
       while (passes(node, level)) node = node->next(level);
       before[std::size_t(level)] = node;
     }
-    for (level = 0; level < unlinked_[i].height; ++level) {
+    for (level = 0; level < unlinked_nodes_[i].height; ++level) {
       Node*& left = before[std::size_t(level)];
       added->next(level) = std::exchange(left->next(level), added);
       left = added;
     }
     height_ = std::max(height_, level);
   }
-  unlinked_.clear();
+  unlinked_nodes_.clear();
 }
 
 const MemTable::Node* MemTable::Find(Slice key, Ordinal at) const {
@@ -266,77 +272,79 @@ const MemTable::Node* MemTable::FindBefore(const Slice* key) const {
 }
 
 void MemTable::DeleteRange(Slice begin, Slice end, Ordinal ordinal) {
-  ranges_.Add(begin, end, ordinal);
+  range_tombstones_.Add(begin, end, ordinal);
   range_bytes_ += begin.size() + end.size() + sizeof ordinal;
 }
 
-Found MemTable::Get(Slice key, std::uint64_t hash, Ordinal at,
-                    Slice* value) const {
-  const auto newest = newest_.find(HashedKey{key, hash});
-  bool found = newest != newest_.end();
+KeyLookupResult MemTable::Get(Slice key, std::uint64_t hash, Ordinal at,
+                              Slice* value) const {
+  const auto newest = newest_nodes_.find(HashedKey{key, hash});
+  bool found = newest != newest_nodes_.end();
   const Node* node = found ? newest->node : nullptr;
   if (found && node->ordinal > at.value()) {
-    Link();
+    LinkPendingNodes();
     node = Find(key, at);
     found = node != nullptr && node->key() == key;
   }
-  if (!ranges_.empty()) [[unlikely]] {
-    const std::uint64_t deleted = ranges_.NewestCovering(key, at).value();
-    if (deleted > (found ? node->ordinal : 0)) return Found::kDeleted;
+  if (!range_tombstones_.empty()) [[unlikely]] {
+    const std::uint64_t deleted =
+        range_tombstones_.NewestCovering(key, at).value();
+    if (deleted > (found ? node->ordinal : 0)) return KeyLookupResult::kDeleted;
   }
-  if (!found) return Found::kNothing;
-  if (node->deleted()) return Found::kDeleted;
+  if (!found) return KeyLookupResult::kNotFound;
+  if (node->deleted()) return KeyLookupResult::kDeleted;
   *value = node->value();
-  return Found::kValue;
+  return KeyLookupResult::kValue;
 }
 
 // ---- source ----
 
 void MemTableSource::Seek(Slice target) {
-  ahead_ = table_->Find(target, at_);
-  distance_ = 0;
-  SkipToVisible(ahead_);
+  prefetched_node_ = table_->Find(target, read_ordinal_);
+  prefetch_distance_ = 0;
+  SkipToVisible(prefetched_node_);
 }
 
 void MemTableSource::SeekToFirst() {
-  ahead_ = table_->head_->next(0);
-  distance_ = 0;
-  SkipToVisible(ahead_);
+  prefetched_node_ = table_->head_->next(0);
+  prefetch_distance_ = 0;
+  SkipToVisible(prefetched_node_);
 }
 
-const MemTable::Node* MemTableSource::After(const MemTable::Node* node) {
-  // Advance ahead_ by two nodes per call until it is kDistance nodes ahead,
-  // which is enough to hide the memory latency.
+const MemTable::Node* MemTableSource::NextWithPrefetch(
+    const MemTable::Node* node) {
+  // Advance prefetched_node_ by two nodes per call until it is kDistance nodes
+  // ahead, which is enough to hide the memory latency.
   constexpr int kDistance = 6;
-  for (int i = 0; i < 2 && ahead_ != nullptr; ++i) {
-    if (i == 1 && distance_ >= kDistance) break;
-    ahead_ = ahead_->next(0);
-    distance_ += i;
-    PrefetchNode(ahead_);
+  for (int i = 0; i < 2 && prefetched_node_ != nullptr; ++i) {
+    if (i == 1 && prefetch_distance_ >= kDistance) break;
+    prefetched_node_ = prefetched_node_->next(0);
+    prefetch_distance_ += i;
+    PrefetchNode(prefetched_node_);
   }
   return node->next(0);
 }
 
 void MemTableSource::Next() {
   const Slice key = node_->key();
-  const MemTable::Node* node = After(node_);
+  const MemTable::Node* node = NextWithPrefetch(node_);
   while (node != nullptr && CompareKeys(node->key(), key) == 0) {
-    node = After(node);
+    node = NextWithPrefetch(node);
   }
   SkipToVisible(node);
 }
 
 void MemTableSource::SkipToVisible(const MemTable::Node* node) {
   while (node != nullptr) {
-    if (node->ordinal > at_.value()) {
-      node = After(node);
+    if (node->ordinal > read_ordinal_.value()) {
+      node = NextWithPrefetch(node);
       continue;
     }
-    if (!has_ranges_ || !IsRangeDeleted(*node)) break;
+    if (!has_range_deletes_ || !IsRangeDeleted(*node)) break;
     const Slice key = node->key();
-    while (node != nullptr && node->key() == key) node = After(node);
+    while (node != nullptr && node->key() == key) node = NextWithPrefetch(node);
   }
-  Enter(node);
+  SetCurrentNode(node);
 }
 
 void MemTableSource::Prev() { SeekBefore(node_->key()); }
@@ -344,23 +352,24 @@ void MemTableSource::Prev() { SeekBefore(node_->key()); }
 void MemTableSource::SkipBackToVisible(const MemTable::Node* node) {
   while (node != nullptr) {
     const Slice key = node->key();
-    const MemTable::Node* const newest = table_->Find(key, at_);
+    const MemTable::Node* const newest = table_->Find(key, read_ordinal_);
     if (newest != nullptr && newest->key() == key &&
-        (!has_ranges_ || !IsRangeDeleted(*newest))) {
+        (!has_range_deletes_ || !IsRangeDeleted(*newest))) {
       node = newest;
       break;
     }
     node = table_->FindBefore(&key);
   }
-  Enter(node);
+  SetCurrentNode(node);
 }
 
 bool MemTableSource::IsRangeDeleted(const MemTable::Node& node) const {
-  return table_->ranges().NewestCovering(node.key(), at_).value() >
-         node.ordinal;
+  return table_->range_tombstones()
+             .NewestCovering(node.key(), read_ordinal_)
+             .value() > node.ordinal;
 }
 
-void MemTableSource::Enter(const MemTable::Node* node) {
+void MemTableSource::SetCurrentNode(const MemTable::Node* node) {
   node_ = node;
   valid_ = node != nullptr;
   if (valid_) {
@@ -369,9 +378,11 @@ void MemTableSource::Enter(const MemTable::Node* node) {
   }
 }
 
-bool MemTableSource::Covers(Slice key, KeyRange* range) {
-  if (table_->ranges().NewestCovering(key, at_) == Ordinal{0}) return false;
-  if (range != nullptr) *range = table_->ranges().FragmentOf(key);
+bool MemTableSource::RangeDeletionCovers(Slice key, KeyRange* range) {
+  if (table_->range_tombstones().NewestCovering(key, read_ordinal_) ==
+      Ordinal{0})
+    return false;
+  if (range != nullptr) *range = table_->range_tombstones().FragmentOf(key);
   return true;
 }
 

@@ -45,8 +45,8 @@ class Arena {
 
   const std::size_t block_bytes_;
   std::vector<std::unique_ptr<char[]>> blocks_;
-  char* at_ = nullptr;
-  std::size_t left_ = 0;
+  char* next_free_ = nullptr;
+  std::size_t remaining_bytes_ = 0;
   std::size_t bytes_ = 0;
 };
 
@@ -61,10 +61,11 @@ class MemTable {
 
   // Looks up `key` as it was after the write with ordinal `at`. `hash` is
   // Hash64(key). `*value` points into this memtable.
-  Found Get(Slice key, std::uint64_t hash, Ordinal at, Slice* value) const;
+  KeyLookupResult Get(Slice key, std::uint64_t hash, Ordinal at,
+                      Slice* value) const;
 
-  const RangeTombstones& ranges() const { return ranges_; }
-  bool empty() const { return arena_.bytes() == empty_bytes_; }
+  const RangeTombstones& range_tombstones() const { return range_tombstones_; }
+  bool empty() const { return arena_.bytes() == initial_arena_bytes_; }
   std::uint64_t bytes() const { return arena_.bytes() + range_bytes_; }
   std::uint64_t entries() const { return entries_; }
   std::uint64_t deletions() const { return deletions_; }
@@ -74,8 +75,8 @@ class MemTable {
   static constexpr int kMaxHeight = 12;
   struct Node;
 
-  // An element of `newest_`. A write replaces `node` by a node with the same
-  // key.
+  // An element of `newest_nodes_`. A write replaces `node` by a node with the
+  // same key.
   struct NewestNode {
     mutable const Node* node;
   };
@@ -83,8 +84,8 @@ class MemTable {
     Slice key;
     std::uint64_t hash;
   };
-  // The hash function and the equality of `newest_`.
-  struct ByKey {
+  // The hash function and the equality of `newest_nodes_`.
+  struct KeyHashAndEqual {
     using is_transparent = void;
     std::size_t operator()(const HashedKey& key) const { return key.hash; }
     std::size_t operator()(NewestNode newest) const;
@@ -97,12 +98,12 @@ class MemTable {
   struct UnlinkedNode {
     Node* node;
     int height;
-    std::uint64_t head;  // the bytes of its key that Sort compares now
+    std::uint64_t sort_prefix;  // the bytes of its key that Sort compares now
   };
 
   void Insert(const Write& write, std::uint64_t hash, Ordinal ordinal);
   // Puts all nodes into the skip list. Call it before a search.
-  void Link() const;
+  void LinkPendingNodes() const;
   // REQUIRES: the first `common` bytes of all keys are equal.
   static void Sort(absl::Span<UnlinkedNode> nodes, std::size_t common,
                    int passes);
@@ -116,16 +117,17 @@ class MemTable {
   const Node* FindBefore(const Slice* key) const;
 
   Arena arena_;
-  absl::flat_hash_set<NewestNode, ByKey, ByKey> newest_;  // one for each key
-  mutable std::vector<UnlinkedNode> unlinked_;
-  RangeTombstones ranges_;
+  absl::flat_hash_set<NewestNode, KeyHashAndEqual, KeyHashAndEqual>
+      newest_nodes_;  // one for each key
+  mutable std::vector<UnlinkedNode> unlinked_nodes_;
+  RangeTombstones range_tombstones_;
   std::uint64_t range_bytes_ = 0;
   std::uint64_t entries_ = 0;
   std::uint64_t deletions_ = 0;  // range deletions are not counted
-  std::uint64_t draws_ = 0;
+  std::uint64_t random_counter_ = 0;
   mutable int height_ = 1;
   Node* const head_;
-  std::size_t empty_bytes_;
+  std::size_t initial_arena_bytes_;
 };
 
 // Visits the entries of a memtable as they were after the write with ordinal
@@ -133,9 +135,9 @@ class MemTable {
 class MemTableSource : public Source {
  public:
   MemTableSource(std::shared_ptr<const MemTable> table, Ordinal at)
-      : table_(std::move(table)), at_(at) {
-    table_->Link();
-    has_ranges_ = !table_->ranges().empty();
+      : table_(std::move(table)), read_ordinal_(at) {
+    table_->LinkPendingNodes();
+    has_range_deletes_ = !table_->range_tombstones().empty();
   }
   void Seek(Slice target) override;
   void SeekToFirst() override;
@@ -145,7 +147,7 @@ class MemTableSource : public Source {
   }
   void SeekToLast() override { SkipBackToVisible(table_->FindBefore(nullptr)); }
   void Prev() override;
-  bool Covers(Slice key, KeyRange* range) override;
+  bool RangeDeletionCovers(Slice key, KeyRange* range) override;
 
  private:
   // Goes to the newest visible node of the first key at or after `node`.
@@ -153,19 +155,20 @@ class MemTableSource : public Source {
   // Like `SkipToVisible`, but backwards: finds the last visible key <= the key
   // of `node`.
   void SkipBackToVisible(const MemTable::Node* node);
-  void Enter(const MemTable::Node* node);
+  void SetCurrentNode(const MemTable::Node* node);
   // True if this reader sees a later range deletion that deletes the node's
   // key.
   bool IsRangeDeleted(const MemTable::Node& node) const;
   // Returns the node after `node`. Also prefetches a later node, because a
   // flush visits nodes that are no longer in the CPU caches.
-  const MemTable::Node* After(const MemTable::Node* node);
+  const MemTable::Node* NextWithPrefetch(const MemTable::Node* node);
 
   const std::shared_ptr<const MemTable> table_;
-  const Ordinal at_;
+  const Ordinal read_ordinal_;
   const MemTable::Node* node_ = nullptr;
-  const MemTable::Node* ahead_ = nullptr;  // `distance_` nodes after node_
-  int distance_ = 0;
+  // `prefetch_distance_` nodes after node_.
+  const MemTable::Node* prefetched_node_ = nullptr;
+  int prefetch_distance_ = 0;
 };
 
 }  // namespace wringer::storage::lsm

@@ -7,7 +7,7 @@ void DirectedMerger<kBackward>::Seek(Slice target) {
   for (const auto& source : sources_) {
     kBackward ? source->SeekBefore(target) : source->Seek(target);
   }
-  Build();
+  BuildHeap();
 }
 
 template <bool kBackward>
@@ -15,38 +15,39 @@ void DirectedMerger<kBackward>::SeekToFirst() {
   for (const auto& source : sources_) {
     kBackward ? source->SeekToLast() : source->SeekToFirst();
   }
-  Build();
+  BuildHeap();
 }
 
 template <bool kBackward>
-void DirectedMerger<kBackward>::Build() {
+void DirectedMerger<kBackward>::BuildHeap() {
   status_ = absl::OkStatus();
   heap_.clear();
-  with_range_deletes_.clear();
+  range_delete_sources_.clear();
   for (std::size_t age = 0; age < sources_.size(); ++age) {
     Source* const source = sources_[age].get();
     if (!source->status().ok()) return Fail(source->status());
     if (source->valid()) heap_.push_back({source, age});
-    if (source->has_ranges()) with_range_deletes_.push_back({source, age});
+    if (source->has_range_deletes())
+      range_delete_sources_.push_back({source, age});
   }
   for (std::size_t i = heap_.size() / 2; i-- > 0;) SiftDown(i);
   SkipToVisible();
 }
 
 template <bool kBackward>
-void DirectedMerger<kBackward>::Reorder() {
-  Restore(0);
+void DirectedMerger<kBackward>::FixHeapTop() {
+  FixHeapAt(0);
   SkipToVisible();
 }
 
 template <bool kBackward>
 void DirectedMerger<kBackward>::Advance(std::size_t place) {
-  Move(heap_[place].source);
-  Restore(place);
+  StepSource(heap_[place].source);
+  FixHeapAt(place);
 }
 
 template <bool kBackward>
-void DirectedMerger<kBackward>::Restore(std::size_t place) {
+void DirectedMerger<kBackward>::FixHeapAt(std::size_t place) {
   Source* const source = heap_[place].source;
   if (!source->valid()) {
     if (!source->status().ok()) return Fail(source->status());
@@ -59,7 +60,7 @@ void DirectedMerger<kBackward>::Restore(std::size_t place) {
 
 template <bool kBackward>
 void DirectedMerger<kBackward>::SiftDown(std::size_t place) {
-  const Item item = heap_[place];
+  const HeapItem item = heap_[place];
   while (true) {
     std::size_t child = 2 * place + 1;
     if (child >= heap_.size()) break;
@@ -87,35 +88,36 @@ void DirectedMerger<kBackward>::SkipToVisible() {
       }
     }
     if (heap_.empty()) return;
-    if (with_range_deletes_.empty()) return FindSecond();
+    if (range_delete_sources_.empty()) return UpdateSecondSource();
     const bool seeks = skipped >= kStepsBeforeSeek;
     KeyRange range;
     if (!IsRangeDeleted(heap_.front(), seeks ? &range : nullptr))
-      return FindSecond();
+      return UpdateSecondSource();
     Source* const source = heap_.front().source;
     if (seeks) {
       kBackward ? source->SeekBefore(range.begin) : source->Seek(range.end);
     } else {
-      Move(source);
+      StepSource(source);
     }
-    Restore(0);
+    FixHeapAt(0);
   }
 }
 
 template <bool kBackward>
-void DirectedMerger<kBackward>::FindSecond() {
-  second_ = nullptr;
+void DirectedMerger<kBackward>::UpdateSecondSource() {
+  second_source_ = nullptr;
   if (heap_.size() < 2) return;
   const bool right = heap_.size() > 2 && heap_[2].Before(heap_[1]);
-  second_ = heap_[right ? 2 : 1].source;
+  second_source_ = heap_[right ? 2 : 1].source;
 }
 
 template <bool kBackward>
-bool DirectedMerger<kBackward>::IsRangeDeleted(const Item& item,
+bool DirectedMerger<kBackward>::IsRangeDeleted(const HeapItem& item,
                                                KeyRange* range) {
-  for (const Item& ranged : with_range_deletes_) {
-    if (ranged.age >= item.age) break;
-    const bool covers = ranged.source->Covers(item.source->entry().key, range);
+  for (const HeapItem& ranged : range_delete_sources_) {
+    if (ranged.source_index >= item.source_index) break;
+    const bool covers =
+        ranged.source->RangeDeletionCovers(item.source->entry().key, range);
     if (!ranged.source->status().ok()) {
       Fail(ranged.source->status());
       return false;

@@ -29,13 +29,13 @@ class DirectedMerger {
   void SeekToFirst();
   void Next() {  // REQUIRES: valid()
     Source* const first = heap_.front().source;
-    Move(first);
+    StepSource(first);
     // Usually the source that had the last key has the next one, too.
     const bool still_first =
-        first->valid() && with_range_deletes_.empty() &&
-        (second_ == nullptr ||
-         Compare(first->entry().key, second_->entry().key) < 0);
-    if (!still_first) Reorder();
+        first->valid() && range_delete_sources_.empty() &&
+        (second_source_ == nullptr ||
+         Compare(first->entry().key, second_source_->entry().key) < 0);
+    if (!still_first) FixHeapTop();
   }
   bool valid() const { return !heap_.empty(); }
   const Entry& entry() const { return heap_.front().source->entry(); }
@@ -46,42 +46,42 @@ class DirectedMerger {
   static int Compare(Slice a, Slice b) {
     return kBackward ? CompareKeys(b, a) : CompareKeys(a, b);
   }
-  static void Move(Source* source) {
+  static void StepSource(Source* source) {
     kBackward ? source->Prev() : source->Next();
   }
 
-  struct Item {
+  struct HeapItem {
     Source* source;
-    std::size_t age;  // index in sources_
-    bool Before(const Item& other) const {
+    std::size_t source_index;  // index in sources_
+    bool Before(const HeapItem& other) const {
       const int order = Compare(source->entry().key, other.source->entry().key);
-      return order < 0 || (order == 0 && age < other.age);
+      return order < 0 || (order == 0 && source_index < other.source_index);
     }
   };
 
-  void Build();
+  void BuildHeap();
   // Restores the heap after the source at its top has moved.
-  void Reorder();
+  void FixHeapTop();
   // Moves the source at index `place` to its next entry, and restores the heap.
   void Advance(std::size_t place);
   // Restores the heap after the source at index `place` has moved.
-  void Restore(std::size_t place);
+  void FixHeapAt(std::size_t place);
   void SiftDown(std::size_t place);
   // Skips older entries of the first key. Also skips the first entry if a range
   // deletion has deleted it.
   void SkipToVisible();
   // True if a newer source has deleted a range that contains the item's key. In
   // that case, sets `*range` to that range.
-  bool IsRangeDeleted(const Item& item, KeyRange* range);
+  bool IsRangeDeleted(const HeapItem& item, KeyRange* range);
   void Fail(const absl::Status& status);
-  void FindSecond();
+  void UpdateSecondSource();
 
   const std::vector<std::unique_ptr<Source>> sources_;
-  std::vector<Item> heap_;  // ordered by key, then newest first
+  std::vector<HeapItem> heap_;  // ordered by key, then newest first
   // The second source in heap order, or null if there is none.
-  const Source* second_ = nullptr;
+  const Source* second_source_ = nullptr;
   // Sources with range deletions, newest first.
-  std::vector<Item> with_range_deletes_;
+  std::vector<HeapItem> range_delete_sources_;
   absl::Status status_;
 };
 

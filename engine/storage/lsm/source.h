@@ -29,9 +29,9 @@ class Source {
 
   // True if a range deletion in this source deletes `key` from older sources.
   // Then `*range`, if not null, gets a deleted range that holds `key`. Call it
-  // only if has_ranges(). May yield.
-  virtual bool Covers(Slice key, KeyRange* range) = 0;
-  bool has_ranges() const { return has_ranges_; }
+  // only if has_range_deletes(). May yield.
+  virtual bool RangeDeletionCovers(Slice key, KeyRange* range) = 0;
+  bool has_range_deletes() const { return has_range_deletes_; }
 
   bool valid() const { return valid_; }
   // Valid until the source moves.
@@ -41,7 +41,7 @@ class Source {
  protected:
   Entry entry_;
   bool valid_ = false;
-  bool has_ranges_ = false;
+  bool has_range_deletes_ = false;
   absl::Status status_;
 };
 

@@ -37,7 +37,7 @@ struct TableMeta {
   std::uint64_t bytes = 0;
   std::uint64_t entries = 0;
   std::uint64_t deletions = 0;  // how many of the entries delete a key
-  bool has_ranges = false;
+  bool has_range_deletes = false;
   // Its entries and deleted ranges lie in [begin, end).
   std::string begin = {};
   std::string end = {};
@@ -71,7 +71,7 @@ struct TableContext {
         directory(std::move(path)),
         options(lsm_options),
         cache(lsm_options.cache_bytes),
-        open(lsm_options.open_tables) {}
+        open_tables(lsm_options.open_tables) {}
   std::string PathOf(std::uint64_t number) const {
     return directory + "/" + TableFileName(number);
   }
@@ -81,10 +81,10 @@ struct TableContext {
   const std::string directory;
   const Options options;
   BlockCache cache;
-  OpenTables open;
+  OpenTables open_tables;
   Zstd zstd;
-  std::uint64_t next_number = 1;
-  std::set<std::uint64_t> obsolete;  // files that can be removed
+  std::uint64_t next_table_number = 1;
+  std::set<std::uint64_t> obsolete_tables;  // files that can be removed
   std::uint64_t bytes_written = 0;
   std::uint64_t syncs = 0;
 };
@@ -102,22 +102,22 @@ class TableWriter {
 
  private:
   TableWriter(TableContext* space, std::uint64_t number)
-      : space_(space), number_(number) {}
+      : table_context_(space), number_(number) {}
   absl::Status FinishBlock();
   std::uint32_t AddSection(Slice contents, Zstd* zstd);
   absl::Status WritePending(bool all);
 
-  TableContext* const space_;
+  TableContext* const table_context_;
   const std::uint64_t number_;
   std::unique_ptr<env::File> file_;
   BlockBuilder block_;
   std::string separator_;  // index key of the current block
   BlockIndex index_;
-  std::vector<std::uint64_t> hashes_;
-  std::string begin_;
+  std::vector<std::uint64_t> key_hashes_;
+  std::string begin_key_;
   std::uint64_t entries_ = 0;
   std::uint64_t deletions_ = 0;
-  std::string pending_;       // the end of the file, not written yet
+  std::string write_buffer_;  // the end of the file, not written yet
   std::uint64_t offset_ = 0;  // file offset after the last section
 };
 
@@ -127,7 +127,7 @@ class RunWriter {
   // `ranges` are range deletions. They apply to all data older than this sorted
   // run.
   RunWriter(std::shared_ptr<TableContext> space, KeyRanges ranges)
-      : space_(std::move(space)), ranges_(std::move(ranges)) {}
+      : table_context_(std::move(space)), deleted_ranges_(std::move(ranges)) {}
   // Unless Finish succeeded, marks the files for removal. Does not yield.
   ~RunWriter();
   RunWriter(const RunWriter&) = delete;
@@ -147,12 +147,13 @@ class RunWriter {
   // null for the last table.
   absl::Status EndTable(const Slice* limit);
 
-  const std::shared_ptr<TableContext> space_;
-  const KeyRanges ranges_;
+  const std::shared_ptr<TableContext> table_context_;
+  const KeyRanges deleted_ranges_;
   std::unique_ptr<TableWriter> writer_;
-  std::string from_;  // ranges_ below this key are already written
+  // deleted_ranges_ below this key are already written.
+  std::string ranges_written_up_to_;
   std::uint64_t bytes_ = 0;
-  std::vector<std::uint64_t> numbers_;
+  std::vector<std::uint64_t> table_numbers_;
   std::vector<TableMeta> tables_;
 };
 
@@ -160,7 +161,7 @@ class RunWriter {
 struct ReadAhead {
   bool fill_cache = true;
   std::size_t next_block = 0;  // the block that a sequential reader reads next
-  std::uint64_t window = 0;
+  std::uint64_t window_bytes = 0;
   std::uint64_t offset = 0;
   std::string bytes = {};
 };
@@ -168,7 +169,7 @@ struct ReadAhead {
 // The metadata of a table, which is kept in memory while the table is open.
 struct TableMetadataBlocks {
   std::string filter{};
-  KeyRanges ranges{};
+  KeyRanges deleted_ranges{};
   BlockIndex index{};
 };
 // Reads exactly `bytes` bytes at `offset` of a table, or returns an error.
@@ -181,35 +182,36 @@ absl::StatusOr<TableMetadataBlocks> ReadMetadataBlocks(
 class Table : public ClockEntry {
  public:
   Table(std::shared_ptr<TableContext> space, TableMeta meta)
-      : space_(std::move(space)), meta_(std::move(meta)) {}
+      : table_context_(std::move(space)), meta_(std::move(meta)) {}
   ~Table();
   Table(const Table&) = delete;
   Table& operator=(const Table&) = delete;
 
   const TableMeta& meta() const { return meta_; }
-  void Retire() { retired_ = true; }
+  void MarkObsolete() { is_obsolete_ = true; }
 
   // Reads footer, filter, ranges and index if that was not done yet. Call it
   // before ReadBlock, index and ranges. Without a TablePin, the table may be
   // closed again when the caller yields. May yield.
   absl::Status Open() {
-    used_ = true;
+    recently_used_ = true;
     return open_ ? absl::OkStatus() : LoadMetadata();
   }
   // Looks up `key`. `*value` points into the block that `*pin` holds. May
   // yield.
-  absl::Status Get(Slice key, std::uint64_t hash, Found* found, Slice* value,
-                   BlockPin* pin);
+  absl::Status Get(Slice key, std::uint64_t hash, KeyLookupResult* found,
+                   Slice* value, BlockPin* pin);
   // Like Get, but never yields. Returns false if it needs a part of the file
   // that is not in memory, or if a block is corrupt; then call Get.
-  bool TryGetCached(Slice key, std::uint64_t hash, Found* found, Slice* value,
-                    BlockPin* pin);
+  bool TryGetCached(Slice key, std::uint64_t hash, KeyLookupResult* found,
+                    Slice* value, BlockPin* pin);
   // May yield. `ahead` may be null.
   absl::Status ReadBlock(std::size_t block, ReadAhead* ahead, BlockPin* pin);
   const BlockIndex& index() const { return index_; }
-  const KeyRanges& ranges() const { return ranges_; }
+  const KeyRanges& deleted_ranges() const { return deleted_ranges_; }
   absl::Status CorruptionError(std::size_t block, Slice what) const {
-    return TableCorruptionError(meta_.number, index_.place(block).offset, what);
+    return TableCorruptionError(meta_.number, index_.handle(block).offset,
+                                what);
   }
 
  private:
@@ -226,25 +228,25 @@ class Table : public ClockEntry {
   absl::Status ReadContents(std::size_t block, ReadAhead* ahead,
                             CachedBlock* out);
 
-  const std::shared_ptr<TableContext> space_;
+  const std::shared_ptr<TableContext> table_context_;
   const TableMeta meta_;
-  bool retired_ = false;
+  bool is_obsolete_ = false;
   bool open_ = false;
   std::unique_ptr<env::File> file_;
   std::string filter_;
-  KeyRanges ranges_;
+  KeyRanges deleted_ranges_;
   BlockIndex index_;
-  std::vector<CachedBlock*> cached_;  // slots of the block cache
+  std::vector<CachedBlock*> cached_blocks_;  // slots of the block cache
   // For OpenTables.
-  std::uint32_t pins_ = 0;
-  bool used_ = false;
+  std::uint32_t pin_count_ = 0;
+  bool recently_used_ = false;
 };
 
 // Prevents an open table from being closed. The table must outlive the pin.
 class TablePin {
  public:
   TablePin() = default;
-  explicit TablePin(Table* table) : table_(table) { ++table->pins_; }
+  explicit TablePin(Table* table) : table_(table) { ++table->pin_count_; }
   TablePin(TablePin&& other) noexcept
       : table_(std::exchange(other.table_, nullptr)) {}
   TablePin& operator=(TablePin&& other) noexcept {
@@ -252,7 +254,7 @@ class TablePin {
     return *this;
   }
   ~TablePin() {
-    if (table_ != nullptr) --table_->pins_;
+    if (table_ != nullptr) --table_->pin_count_;
   }
 
  private:

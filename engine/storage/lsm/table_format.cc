@@ -48,11 +48,11 @@ absl::Status TableCorruptionError(std::uint64_t number, std::uint64_t offset,
 
 // ---- sections ----
 
-void Zstd::Free::operator()(ZSTD_CCtx* context) const {
+void Zstd::ContextDeleter::operator()(ZSTD_CCtx* context) const {
   ZSTD_freeCCtx(context);
 }
 
-void Zstd::Free::operator()(ZSTD_DCtx* context) const {
+void Zstd::ContextDeleter::operator()(ZSTD_DCtx* context) const {
   ZSTD_freeDCtx(context);
 }
 
@@ -105,9 +105,9 @@ absl::Status CheckSection(std::uint64_t number, std::uint64_t offset,
   return TableCorruptionError(number, offset, "wrong checksum");
 }
 
-absl::StatusOr<Slice> OpenSection(std::uint64_t number, std::uint64_t offset,
-                                  Slice section, Zstd* zstd,
-                                  std::string* buffer) {
+absl::StatusOr<Slice> DecodeSection(std::uint64_t number, std::uint64_t offset,
+                                    Slice section, Zstd* zstd,
+                                    std::string* buffer) {
   WR_RETURN_IF_ERROR(CheckSection(number, offset, section));
   const Slice contents =
       section.substr(0, section.size() - kSectionTrailerBytes);
@@ -126,7 +126,7 @@ std::string EncodeFooter(const Footer& footer) {
   Writer w(&bytes);
   w.U64(kTableMagic);
   w.U32(kTableVersion);
-  w.U64(footer.number);
+  w.U64(footer.table_number);
   w.U64(footer.entries);
   w.U32(footer.filter_bytes);
   w.U32(footer.ranges_bytes);
@@ -143,7 +143,7 @@ std::optional<Footer> DecodeFooter(Slice bytes) {
   const std::uint64_t magic = r.U64();
   const std::uint32_t version = r.U32();
   Footer footer;
-  footer.number = r.U64();
+  footer.table_number = r.U64();
   footer.entries = r.U64();
   footer.filter_bytes = r.U32();
   footer.ranges_bytes = r.U32();
@@ -160,9 +160,9 @@ std::optional<Footer> DecodeFooter(Slice bytes) {
 
 void BlockIndex::Add(Slice separator, std::uint32_t section_bytes) {
   keys_.append(separator.data(), separator.size());
-  starts_.push_back(static_cast<std::uint32_t>(keys_.size()));
-  handles_.push_back({.offset = end_, .bytes = section_bytes});
-  end_ += section_bytes;
+  key_offsets_.push_back(static_cast<std::uint32_t>(keys_.size()));
+  handles_.push_back({.offset = data_end_offset_, .bytes = section_bytes});
+  data_end_offset_ += section_bytes;
 }
 
 std::string BlockIndex::Encode() const {
@@ -182,7 +182,7 @@ bool BlockIndex::Decode(Slice bytes, std::uint64_t data_bytes) {
   const std::size_t count = r.Count(/*min_bytes=*/2);
   key_prefixes_.reserve(count);
   handles_.reserve(count);
-  starts_.reserve(count + 1);
+  key_offsets_.reserve(count + 1);
   Slice last;
   for (std::size_t i = 0; i < count; ++i) {
     const Slice separator = r.Bytes();
@@ -194,14 +194,15 @@ bool BlockIndex::Decode(Slice bytes, std::uint64_t data_bytes) {
     Add(separator, static_cast<std::uint32_t>(section));
     last = separator;
   }
-  if (!r.done() || end_ != data_bytes) return false;
-  Prepare();
+  if (!r.done() || data_end_offset_ != data_bytes) return false;
+  BuildKeyPrefixes();
   return true;
 }
 
-void BlockIndex::Prepare() {
+void BlockIndex::BuildKeyPrefixes() {
   if (size() == 0) return;
-  common_prefix_bytes_ = CommonPrefix(separator(0), separator(size() - 1));
+  common_prefix_bytes_ =
+      CommonPrefixLength(separator(0), separator(size() - 1));
   for (std::size_t i = 0; i < size(); ++i) {
     key_prefixes_.push_back(
         KeyPrefixAsInt(separator(i).substr(common_prefix_bytes_)));

@@ -57,12 +57,12 @@ class Zstd {
   bool Decompress(Slice bytes, std::string* out);
 
  private:
-  struct Free {
+  struct ContextDeleter {
     void operator()(ZSTD_CCtx_s* context) const;
     void operator()(ZSTD_DCtx_s* context) const;
   };
-  std::unique_ptr<ZSTD_CCtx_s, Free> compressor_;
-  std::unique_ptr<ZSTD_DCtx_s, Free> decompressor_;
+  std::unique_ptr<ZSTD_CCtx_s, ContextDeleter> compressor_;
+  std::unique_ptr<ZSTD_DCtx_s, ContextDeleter> decompressor_;
 };
 
 // Appends `contents` as the section at `offset` of the table. If `zstd` is
@@ -76,18 +76,18 @@ absl::Status CheckSection(std::uint64_t number, std::uint64_t offset,
 
 // Checks a section and returns its contents. They point into `section`, or into
 // `*buffer` if they were compressed.
-absl::StatusOr<Slice> OpenSection(std::uint64_t number, std::uint64_t offset,
-                                  Slice section, Zstd* zstd,
-                                  std::string* buffer);
+absl::StatusOr<Slice> DecodeSection(std::uint64_t number, std::uint64_t offset,
+                                    Slice section, Zstd* zstd,
+                                    std::string* buffer);
 
 struct Footer {
-  std::uint64_t number = 0;
+  std::uint64_t table_number = 0;
   std::uint64_t entries = 0;
   std::uint32_t filter_bytes = 0;
   std::uint32_t ranges_bytes = 0;
   std::uint32_t index_bytes = 0;
   // Size of the sections that are read when a table is opened.
-  std::uint64_t tail_bytes() const {
+  std::uint64_t metadata_bytes() const {
     return std::uint64_t{filter_bytes} + ranges_bytes + index_bytes;
   }
   bool operator==(const Footer&) const = default;
@@ -110,22 +110,23 @@ class BlockIndex {
   bool Decode(Slice bytes, std::uint64_t data_bytes);
 
   std::size_t size() const { return handles_.size(); }
-  const BlockHandle& place(std::size_t block) const { return handles_[block]; }
+  const BlockHandle& handle(std::size_t block) const { return handles_[block]; }
   // REQUIRES: size() > 0.
   std::size_t Find(Slice key) const;
 
  private:
   Slice separator(std::size_t block) const {
-    return Slice(keys_).substr(starts_[block],
-                               starts_[block + 1] - starts_[block]);
+    return Slice(keys_).substr(key_offsets_[block],
+                               key_offsets_[block + 1] - key_offsets_[block]);
   }
   // Fills `common_prefix_bytes_` and `key_prefixes_`, which make Find fast.
-  void Prepare();
+  void BuildKeyPrefixes();
 
   std::string keys_;
-  std::vector<std::uint32_t> starts_ = {0};  // offsets in keys_, plus its end
+  std::vector<std::uint32_t> key_offsets_ = {
+      0};  // offsets in keys_, plus its end
   std::vector<BlockHandle> handles_;
-  std::uint64_t end_ = 0;  // file offset after the last block
+  std::uint64_t data_end_offset_ = 0;  // file offset after the last block
   // Length of the separators' common prefix.
   std::size_t common_prefix_bytes_ = 0;
   // For each separator: the 8 bytes after the common prefix, as a number.

@@ -35,7 +35,8 @@ RunRef MakeRun(std::uint64_t number, Tables tables) {
   for (const auto& table : run->tables) {
     run->bytes += table->meta().bytes;
     run->entries += table->meta().entries;
-    run->has_ranges = run->has_ranges || table->meta().has_ranges;
+    run->has_range_deletes =
+        run->has_range_deletes || table->meta().has_range_deletes;
   }
   return run;
 }
@@ -90,30 +91,31 @@ void RemoveTables(
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<const TableSet>> TableSet::After(
+absl::StatusOr<std::shared_ptr<const TableSet>> TableSet::WithEditApplied(
     const Edit& edit, const std::shared_ptr<TableContext>& space,
     Tables* removed) const {
   auto after = std::make_shared<TableSet>(*this);
   absl::flat_hash_map<std::uint64_t, std::shared_ptr<Table>> out;
-  for (const std::uint64_t number : edit.removed) out[number] = nullptr;
+  for (const std::uint64_t number : edit.removed_tables) out[number] = nullptr;
   if (!out.empty()) {
     for (std::vector<RunRef>& runs : after->levels) RemoveTables(&out, &runs);
   }
-  for (const std::uint64_t number : edit.removed) {
+  for (const std::uint64_t number : edit.removed_tables) {
     if (out[number] == nullptr) {
       return absl::DataLossError(
           absl::StrCat("manifest: removes unknown table ", number));
     }
   }
-  for (std::size_t i = 0; i < edit.added.size();) {
+  for (std::size_t i = 0; i < edit.added_tables.size();) {
     // Consecutive tables of the same sorted run are added at once.
-    const std::uint32_t level = edit.added[i].level;
-    const std::uint64_t number = edit.added[i].run;
+    const std::uint32_t level = edit.added_tables[i].level;
+    const std::uint64_t number = edit.added_tables[i].run;
     Tables added;
-    for (; i < edit.added.size() && edit.added[i].level == level &&
-           edit.added[i].run == number;
+    for (;
+         i < edit.added_tables.size() && edit.added_tables[i].level == level &&
+         edit.added_tables[i].run == number;
          ++i) {
-      const TableMeta& meta = edit.added[i].meta;
+      const TableMeta& meta = edit.added_tables[i].meta;
       const auto moved = out.find(meta.number);
       if (moved == out.end() || moved->second == nullptr) {
         added.push_back(std::make_shared<Table>(space, meta));
@@ -135,13 +137,13 @@ absl::StatusOr<std::shared_ptr<const TableSet>> TableSet::After(
       runs.insert(place, std::move(grown));
     }
   }
-  for (const std::uint64_t number : edit.removed) {
+  for (const std::uint64_t number : edit.removed_tables) {
     if (out[number] != nullptr) removed->push_back(out[number]);
   }
   return std::shared_ptr<const TableSet>(std::move(after));
 }
 
-std::vector<TableInLevel> TableSet::All() const {
+std::vector<TableInLevel> TableSet::AllTables() const {
   std::vector<TableInLevel> all;
   for (std::uint32_t level = 0; level < kLevels; ++level) {
     for (const RunRef& run : levels[level]) {
@@ -168,24 +170,25 @@ void RunSource::Fail(absl::Status status) {
 }
 
 void RunSource::EnterTable(std::size_t table) {
-  table_ = table;
-  block_ = 0;
-  ahead_ = {.fill_cache = ahead_.fill_cache};
+  table_index_ = table;
+  block_index_ = 0;
+  read_ahead_ = {.fill_cache = read_ahead_.fill_cache};
 }
 
-bool RunSource::Load() {
+bool RunSource::LoadBlock() {
   valid_ = false;
-  for (; table_ < run_->tables.size(); EnterTable(table_ + 1)) {
-    Table& table = *run_->tables[table_];
+  for (; table_index_ < run_->tables.size(); EnterTable(table_index_ + 1)) {
+    Table& table = *run_->tables[table_index_];
     absl::Status status = table.Open();
-    if (status.ok() && block_ >= table.index().size()) continue;
-    if (status.ok()) open_ = TablePin(&table);
-    if (status.ok()) status = table.ReadBlock(block_, &ahead_, &pin_);
+    if (status.ok() && block_index_ >= table.index().size()) continue;
+    if (status.ok()) table_pin_ = TablePin(&table);
+    if (status.ok())
+      status = table.ReadBlock(block_index_, &read_ahead_, &block_pin_);
     if (!status.ok()) {
       Fail(std::move(status));
       return false;
     }
-    cursor_.Reset(pin_.contents());
+    cursor_.Reset(block_pin_.contents());
     return true;
   }
   return false;
@@ -194,11 +197,11 @@ bool RunSource::Load() {
 void RunSource::SkipToVisible() {
   while (!cursor_.valid()) {
     if (cursor_.corrupt()) {
-      return Fail(
-          run_->tables[table_]->CorruptionError(block_, "malformed block"));
+      return Fail(run_->tables[table_index_]->CorruptionError(
+          block_index_, "malformed block"));
     }
-    ++block_;
-    if (!Load()) return;
+    ++block_index_;
+    if (!LoadBlock()) return;
     cursor_.SeekToFirst();
   }
   entry_ = cursor_.entry();
@@ -207,7 +210,7 @@ void RunSource::SkipToVisible() {
 
 void RunSource::SeekToFirst() {
   EnterTable(0);
-  if (!Load()) return;
+  if (!LoadBlock()) return;
   cursor_.SeekToFirst();
   SkipToVisible();
 }
@@ -215,13 +218,13 @@ void RunSource::SeekToFirst() {
 void RunSource::Seek(Slice target) {
   valid_ = false;
   EnterTable(run_->Find(target));
-  if (table_ < run_->tables.size()) {
-    Table& table = *run_->tables[table_];
+  if (table_index_ < run_->tables.size()) {
+    Table& table = *run_->tables[table_index_];
     absl::Status status = table.Open();
     if (!status.ok()) return Fail(std::move(status));
-    if (table.index().size() > 0) block_ = table.index().Find(target);
+    if (table.index().size() > 0) block_index_ = table.index().Find(target);
   }
-  if (!Load()) return;
+  if (!LoadBlock()) return;
   cursor_.Seek(target);
   SkipToVisible();
 }
@@ -235,30 +238,30 @@ void RunSource::Next() {
   SkipToVisible();
 }
 
-bool RunSource::LoadBefore() {
-  while (block_ == 0) {
+bool RunSource::LoadPreviousBlock() {
+  while (block_index_ == 0) {
     valid_ = false;
-    if (table_ == 0) return false;
-    EnterTable(table_ - 1);
-    Table& table = *run_->tables[table_];
+    if (table_index_ == 0) return false;
+    EnterTable(table_index_ - 1);
+    Table& table = *run_->tables[table_index_];
     absl::Status status = table.Open();
     if (!status.ok()) {
       Fail(std::move(status));
       return false;
     }
-    block_ = table.index().size();
+    block_index_ = table.index().size();
   }
-  --block_;
-  return Load();
+  --block_index_;
+  return LoadBlock();
 }
 
 void RunSource::SkipBackToVisible() {
   while (!cursor_.valid()) {
     if (cursor_.corrupt()) {
-      return Fail(
-          run_->tables[table_]->CorruptionError(block_, "malformed block"));
+      return Fail(run_->tables[table_index_]->CorruptionError(
+          block_index_, "malformed block"));
     }
-    if (!LoadBefore()) return;
+    if (!LoadPreviousBlock()) return;
     cursor_.SeekToLast();
   }
   entry_ = cursor_.entry();
@@ -267,7 +270,7 @@ void RunSource::SkipBackToVisible() {
 
 void RunSource::SeekToLast() {
   EnterTable(run_->tables.size());
-  if (!LoadBefore()) return;
+  if (!LoadPreviousBlock()) return;
   cursor_.SeekToLast();
   SkipBackToVisible();
 }
@@ -276,15 +279,15 @@ void RunSource::SeekBefore(Slice target) {
   valid_ = false;
   EnterTable(run_->Find(target));
   const bool inside =
-      table_ < run_->tables.size() &&
-      CompareKeys(run_->tables[table_]->meta().begin, target) < 0;
+      table_index_ < run_->tables.size() &&
+      CompareKeys(run_->tables[table_index_]->meta().begin, target) < 0;
   if (inside) {
-    Table& table = *run_->tables[table_];
+    Table& table = *run_->tables[table_index_];
     absl::Status status = table.Open();
     if (!status.ok()) return Fail(std::move(status));
-    if (table.index().size() > 0) block_ = table.index().Find(target) + 1;
+    if (table.index().size() > 0) block_index_ = table.index().Find(target) + 1;
   }
-  if (!LoadBefore()) return;
+  if (!LoadPreviousBlock()) return;
   cursor_.SeekBefore(target);
   SkipBackToVisible();
 }
@@ -294,17 +297,18 @@ void RunSource::Prev() {
   SkipBackToVisible();
 }
 
-bool RunSource::Covers(Slice key, KeyRange* range) {
+bool RunSource::RangeDeletionCovers(Slice key, KeyRange* range) {
   const std::size_t at = run_->Find(key);
   if (at >= run_->tables.size()) return false;
   Table& table = *run_->tables[at];
-  if (!table.meta().has_ranges || key < Slice(table.meta().begin)) return false;
+  if (!table.meta().has_range_deletes || key < Slice(table.meta().begin))
+    return false;
   absl::Status status = table.Open();
   if (!status.ok()) {
     status_ = std::move(status);  // Merger checks it
     return false;
   }
-  return table.ranges().Contains(key, range);
+  return table.deleted_ranges().Contains(key, range);
 }
 
 // ---- scrubbing ----
@@ -335,26 +339,28 @@ const Table* FirstTable(const TableSet& tables, std::uint64_t begin,
 absl::StatusOr<VerifyResult> TableScrub::Step(const TableSet& tables,
                                               std::uint64_t budget) {
   if (at_start()) {
-    number_ = 1;
-    end_ = space_->next_number;
+    next_table_number_ = 1;
+    end_table_number_ = table_context_->next_table_number;
   }
   VerifyResult verified;
   while (verified.bytes < budget) {
-    const Table* const table = FirstTable(tables, number_, end_);
-    if (table == nullptr || table->meta().number != number_) file_.reset();
+    const Table* const table =
+        FirstTable(tables, next_table_number_, end_table_number_);
+    if (table == nullptr || table->meta().number != next_table_number_)
+      file_.reset();
     if (table == nullptr) {
-      number_ = 0;
+      next_table_number_ = 0;
       verified.round_done = true;
       break;
     }
-    number_ = table->meta().number;
+    next_table_number_ = table->meta().number;
     if (file_ == nullptr) {
-      WR_RETURN_IF_ERROR(Begin(table->meta(), &verified.bytes));
+      WR_RETURN_IF_ERROR(BeginTable(table->meta(), &verified.bytes));
     }
     WR_RETURN_IF_ERROR(ReadBlocks(budget, &verified.bytes));
-    if (block_ < index_.size()) continue;
+    if (next_block_ < index_.size()) continue;
     file_.reset();
-    ++number_;
+    ++next_table_number_;
   }
   return verified;
 }
@@ -363,15 +369,17 @@ absl::Status TableScrub::Read(std::uint64_t offset, std::uint64_t bytes,
                               std::string* out, std::uint64_t* read) {
   WR_RETURN_IF_ERROR(file_->ReadAt(offset, bytes, out));
   *read += bytes;
-  return out->size() == bytes
-             ? absl::OkStatus()
-             : TableCorruptionError(number_, offset, "the file is too short");
+  return out->size() == bytes ? absl::OkStatus()
+                              : TableCorruptionError(next_table_number_, offset,
+                                                     "the file is too short");
 }
 
-absl::Status TableScrub::Begin(const TableMeta& meta, std::uint64_t* read) {
-  auto file = DeviceFile::Open(space_->files, space_->PathOf(number_));
+absl::Status TableScrub::BeginTable(const TableMeta& meta,
+                                    std::uint64_t* read) {
+  auto file = DeviceFile::Open(table_context_->files,
+                               table_context_->PathOf(next_table_number_));
   if (absl::IsNotFound(file.status())) {
-    return TableCorruptionError(number_, 0, "the file is missing");
+    return TableCorruptionError(next_table_number_, 0, "the file is missing");
   }
   WR_RETURN_IF_ERROR(file.status());
   file_ = *std::move(file);
@@ -384,25 +392,26 @@ absl::Status TableScrub::Begin(const TableMeta& meta, std::uint64_t* read) {
     return tail.status();
   }
   index_ = std::move(tail->index);
-  block_ = 0;
+  next_block_ = 0;
   return absl::OkStatus();
 }
 
 absl::Status TableScrub::ReadBlocks(std::uint64_t budget, std::uint64_t* read) {
   std::string bytes;
-  while (block_ < index_.size() && *read < budget) {
+  while (next_block_ < index_.size() && *read < budget) {
     const std::uint64_t most = std::min(budget - *read, kMaxBytesPerRead);
-    const std::uint64_t begin = index_.place(block_).offset;
-    std::size_t end = block_;
+    const std::uint64_t begin = index_.handle(next_block_).offset;
+    std::size_t end = next_block_;
     std::uint64_t size = 0;
     while (end < index_.size() && size < most)
-      size += index_.place(end++).bytes;
+      size += index_.handle(end++).bytes;
     WR_RETURN_IF_ERROR(Read(begin, size, &bytes, read));
-    for (; block_ < end; ++block_) {
-      const BlockHandle& place = index_.place(block_);
+    for (; next_block_ < end; ++next_block_) {
+      const BlockHandle& place = index_.handle(next_block_);
       const Slice section =
           Slice(bytes).substr(place.offset - begin, place.bytes);
-      WR_RETURN_IF_ERROR(CheckSection(number_, place.offset, section));
+      WR_RETURN_IF_ERROR(
+          CheckSection(next_table_number_, place.offset, section));
     }
   }
   return absl::OkStatus();

@@ -34,7 +34,7 @@ struct Run {
   Tables tables;  // ascending
   std::uint64_t bytes = 0;
   std::uint64_t entries = 0;
-  bool has_ranges = false;
+  bool has_range_deletes = false;
 
   // The first table that ends after `key`; tables.size() if there is none.
   std::size_t Find(Slice key) const;
@@ -50,11 +50,11 @@ struct TableSet {
   // Returns the set after applying `edit`, or kDataLoss if the edit is
   // inconsistent with this set. Adds removed tables to `*removed`; tables that
   // only change their level are not added.
-  absl::StatusOr<std::shared_ptr<const TableSet>> After(
+  absl::StatusOr<std::shared_ptr<const TableSet>> WithEditApplied(
       const Edit& edit, const std::shared_ptr<TableContext>& space,
       Tables* removed) const;
   // Every table, in the form that the first record of a manifest needs.
-  std::vector<TableInLevel> All() const;
+  std::vector<TableInLevel> AllTables() const;
   std::uint64_t bytes(std::uint32_t level) const;
 };
 
@@ -63,8 +63,8 @@ class RunSource : public Source {
  public:
   // Compaction reads every block once, so it does not fill the cache.
   RunSource(RunRef run, bool fill_cache) : run_(std::move(run)) {
-    ahead_.fill_cache = fill_cache;
-    has_ranges_ = run_->has_ranges;
+    read_ahead_.fill_cache = fill_cache;
+    has_range_deletes_ = run_->has_range_deletes;
   }
   void Seek(Slice target) override;
   void SeekToFirst() override;
@@ -72,7 +72,7 @@ class RunSource : public Source {
   void SeekBefore(Slice target) override;
   void SeekToLast() override;
   void Prev() override;
-  bool Covers(Slice key, KeyRange* range) override;
+  bool RangeDeletionCovers(Slice key, KeyRange* range) override;
 
  private:
   // Goes to the first entry at or after the cursor, in a later block if needed.
@@ -81,18 +81,18 @@ class RunSource : public Source {
   // last entry of the preceding blocks.
   void SkipBackToVisible();
   // Loads the block before block_. Returns false if there is none.
-  bool LoadBefore();
-  // Loads the block at table_ and block_, or the first one after it.
-  bool Load();
+  bool LoadPreviousBlock();
+  // Loads the block at table_index_ and block_, or the first one after it.
+  bool LoadBlock();
   void EnterTable(std::size_t table);
   void Fail(absl::Status status);
 
   const RunRef run_;
-  std::size_t table_ = 0;
-  std::size_t block_ = 0;
-  ReadAhead ahead_;
-  TablePin open_;  // the table that the cursor is in
-  BlockPin pin_;
+  std::size_t table_index_ = 0;
+  std::size_t block_index_ = 0;
+  ReadAhead read_ahead_;
+  TablePin table_pin_;  // the table that the cursor is in
+  BlockPin block_pin_;
   BlockCursor cursor_;
 };
 
@@ -102,28 +102,30 @@ class RunSource : public Source {
 // never end, and old tables would not be checked again.
 class TableScrub {
  public:
-  explicit TableScrub(TableContext* space) : space_(space) {}
+  explicit TableScrub(TableContext* space) : table_context_(space) {}
 
   // True if the next Step begins a round.
-  bool at_start() const { return number_ == 0; }
+  bool at_start() const { return next_table_number_ == 0; }
   // Reads about `budget` more bytes. The caller keeps `tables` alive. May
   // yield. Only one fiber at a time may call it.
   absl::StatusOr<VerifyResult> Step(const TableSet& tables,
                                     std::uint64_t budget);
 
  private:
-  absl::Status Begin(const TableMeta& meta, std::uint64_t* read);
+  absl::Status BeginTable(const TableMeta& meta, std::uint64_t* read);
   absl::Status ReadBlocks(std::uint64_t budget, std::uint64_t* read);
   absl::Status Read(std::uint64_t offset, std::uint64_t bytes, std::string* out,
                     std::uint64_t* read);
 
-  TableContext* const space_;
-  std::uint64_t number_ = 0;  // next table to read, if it still exists
-  std::uint64_t end_ = 0;     // the round skips table numbers >= end_
+  TableContext* const table_context_;
+  // Next table to read, if it still exists.
+  std::uint64_t next_table_number_ = 0;
+  // The round skips table numbers >= end_table_number_.
+  std::uint64_t end_table_number_ = 0;
   // The file of the table that is being read, or null.
   std::unique_ptr<DeviceFile> file_;
   BlockIndex index_;
-  std::size_t block_ = 0;  // next block to read
+  std::size_t next_block_ = 0;  // next block to read
 };
 
 }  // namespace wringer::storage::lsm

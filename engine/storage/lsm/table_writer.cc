@@ -31,58 +31,63 @@ absl::StatusOr<std::unique_ptr<TableWriter>> TableWriter::Start(
 }
 
 absl::Status TableWriter::Add(const Entry& entry) {
-  if (block_.bytes() >= space_->options.block_bytes && !block_.empty()) {
+  if (block_.bytes() >= table_context_->options.block_bytes &&
+      !block_.empty()) {
     WR_RETURN_IF_ERROR(FinishBlock());
   }
   if (block_.empty()) {
     // The shortest key that separates this block from the one before.
     const std::size_t length =
         entries_ == 0 ? entry.key.size()
-                      : CommonPrefix(block_.last_key(), entry.key) + 1;
+                      : CommonPrefixLength(block_.last_key(), entry.key) + 1;
     separator_.assign(entry.key.data(), length);
   }
-  if (entries_ == 0) begin_ = separator_;
+  if (entries_ == 0) begin_key_ = separator_;
   ++entries_;
   deletions_ += entry.deleted;
   const bool left_out = block_.empty() && WR_PLANTED(kLsmFilterLacksKeys);
-  if (space_->options.bloom_bits > 0 && !left_out) {
-    hashes_.push_back(Hash64(entry.key));
+  if (table_context_->options.bloom_bits > 0 && !left_out) {
+    key_hashes_.push_back(Hash64(entry.key));
   }
-  space_->cpu->Charge(cpu::kTableEntry);
+  table_context_->cpu->Charge(cpu::kTableEntry);
   block_.Add(entry);
   return absl::OkStatus();
 }
 
 absl::Status TableWriter::FinishBlock() {
-  const bool compress = space_->options.compression == Compression::kZstd;
+  const bool compress =
+      table_context_->options.compression == Compression::kZstd;
   const std::uint32_t bytes =
-      AddSection(block_.Finish(), compress ? &space_->zstd : nullptr);
+      AddSection(block_.Finish(), compress ? &table_context_->zstd : nullptr);
   index_.Add(separator_, bytes);
   block_.Clear();
   return WritePending(/*all=*/false);
 }
 
 std::uint32_t TableWriter::AddSection(Slice contents, Zstd* zstd) {
-  space_->cpu->Charge(cpu::Encode(contents.size()) +
-                      (zstd == nullptr ? 0 : cpu::Compress(contents.size())));
-  const std::size_t before = pending_.size();
-  AppendSection(number_, offset_, contents, zstd, &pending_);
-  const std::size_t bytes = pending_.size() - before;
+  table_context_->cpu->Charge(
+      cpu::Encode(contents.size()) +
+      (zstd == nullptr ? 0 : cpu::Compress(contents.size())));
+  const std::size_t before = write_buffer_.size();
+  AppendSection(number_, offset_, contents, zstd, &write_buffer_);
+  const std::size_t bytes = write_buffer_.size() - before;
   offset_ += bytes;
   return static_cast<std::uint32_t>(bytes);
 }
 
 absl::Status TableWriter::WritePending(bool all) {
-  if (!all && pending_.size() < kWriteBytes) return absl::OkStatus();
-  const std::uint64_t begin = offset_ - pending_.size();
-  std::size_t now = pending_.size();
-  if (space_->options.direct_io) {
-    if (all) pending_.resize((now + kPageBytes - 1) / kPageBytes * kPageBytes);
-    now = pending_.size() / kPageBytes * kPageBytes;
+  if (!all && write_buffer_.size() < kWriteBytes) return absl::OkStatus();
+  const std::uint64_t begin = offset_ - write_buffer_.size();
+  std::size_t now = write_buffer_.size();
+  if (table_context_->options.direct_io) {
+    if (all)
+      write_buffer_.resize((now + kPageBytes - 1) / kPageBytes * kPageBytes);
+    now = write_buffer_.size() / kPageBytes * kPageBytes;
   }
-  WR_RETURN_IF_ERROR(file_->WriteAt(begin, Slice(pending_).substr(0, now)));
-  space_->bytes_written += now;
-  pending_.erase(0, now);
+  WR_RETURN_IF_ERROR(
+      file_->WriteAt(begin, Slice(write_buffer_).substr(0, now)));
+  table_context_->bytes_written += now;
+  write_buffer_.erase(0, now);
   return absl::OkStatus();
 }
 
@@ -90,16 +95,16 @@ absl::StatusOr<TableMeta> TableWriter::Finish(const KeyRanges& ranges) {
   TableMeta meta{.number = number_,
                  .entries = entries_,
                  .deletions = deletions_,
-                 .has_ranges = !ranges.empty(),
-                 .begin = std::move(begin_)};
+                 .has_range_deletes = !ranges.empty(),
+                 .begin = std::move(begin_key_)};
   if (entries_ > 0) {
     meta.end = KeyAfter(block_.last_key());
     WR_RETURN_IF_ERROR(FinishBlock());
   }
-  Footer footer{.number = number_, .entries = entries_};
-  if (!hashes_.empty()) {
-    footer.filter_bytes =
-        AddSection(BuildFilter(hashes_, space_->options.bloom_bits), nullptr);
+  Footer footer{.table_number = number_, .entries = entries_};
+  if (!key_hashes_.empty()) {
+    footer.filter_bytes = AddSection(
+        BuildFilter(key_hashes_, table_context_->options.bloom_bits), nullptr);
   }
   if (!ranges.empty()) {
     const std::string& begin = ranges.ranges().front().begin;
@@ -110,31 +115,33 @@ absl::StatusOr<TableMeta> TableWriter::Finish(const KeyRanges& ranges) {
   }
   WR_CHECK(meta.begin < meta.end);
   footer.index_bytes = AddSection(index_.Encode(), nullptr);
-  pending_ += EncodeFooter(footer);
+  write_buffer_ += EncodeFooter(footer);
   offset_ += kFooterBytes;
   meta.bytes = offset_;
   WR_RETURN_IF_ERROR(WritePending(/*all=*/true));
   if (WR_MUTANT(kLsmManifestBeforeTable)) return meta;
   WR_RETURN_IF_ERROR(file_->Sync());
-  ++space_->syncs;
+  ++table_context_->syncs;
   return meta;
 }
 
 // ---- sorted runs ----
 
 RunWriter::~RunWriter() {
-  space_->obsolete.insert(numbers_.begin(), numbers_.end());
+  table_context_->obsolete_tables.insert(table_numbers_.begin(),
+                                         table_numbers_.end());
 }
 
 absl::Status RunWriter::Start() {
-  numbers_.push_back(space_->next_number++);
-  WR_ASSIGN_OR_RETURN(writer_,
-                      TableWriter::Start(space_.get(), numbers_.back()));
+  table_numbers_.push_back(table_context_->next_table_number++);
+  WR_ASSIGN_OR_RETURN(
+      writer_, TableWriter::Start(table_context_.get(), table_numbers_.back()));
   return absl::OkStatus();
 }
 
 absl::Status RunWriter::Add(const Entry& entry) {
-  if (writer_ != nullptr && writer_->bytes() >= space_->options.table_bytes) {
+  if (writer_ != nullptr &&
+      writer_->bytes() >= table_context_->options.table_bytes) {
     WR_RETURN_IF_ERROR(EndTable(&entry.key));
   }
   if (writer_ == nullptr) WR_RETURN_IF_ERROR(Start());
@@ -142,9 +149,10 @@ absl::Status RunWriter::Add(const Entry& entry) {
 }
 
 absl::Status RunWriter::EndTable(const Slice* limit) {
-  WR_ASSIGN_OR_RETURN(TableMeta meta,
-                      writer_->Finish(ranges_.Within(from_, limit)));
-  if (limit != nullptr) from_.assign(limit->data(), limit->size());
+  WR_ASSIGN_OR_RETURN(TableMeta meta, writer_->Finish(deleted_ranges_.Within(
+                                          ranges_written_up_to_, limit)));
+  if (limit != nullptr)
+    ranges_written_up_to_.assign(limit->data(), limit->size());
   bytes_ += meta.bytes;
   tables_.push_back(std::move(meta));
   writer_.reset();
@@ -152,15 +160,17 @@ absl::Status RunWriter::EndTable(const Slice* limit) {
 }
 
 absl::StatusOr<std::vector<TableMeta>> RunWriter::Finish() {
-  if (writer_ == nullptr && !ranges_.Within(from_, nullptr).empty()) {
+  if (writer_ == nullptr &&
+      !deleted_ranges_.Within(ranges_written_up_to_, nullptr).empty()) {
     WR_RETURN_IF_ERROR(Start());
   }
   if (writer_ != nullptr) WR_RETURN_IF_ERROR(EndTable(nullptr));
   if (!tables_.empty()) {
-    WR_RETURN_IF_ERROR(space_->files->SyncDirectory(space_->directory));
-    ++space_->syncs;
+    WR_RETURN_IF_ERROR(
+        table_context_->files->SyncDirectory(table_context_->directory));
+    ++table_context_->syncs;
   }
-  numbers_.clear();
+  table_numbers_.clear();
   return std::move(tables_);
 }
 

@@ -182,7 +182,7 @@ absl::Status CheckpointWriter::Add(Slice key, Slice value) {
   w.Bytes(key);
   w.Bytes(value);
   w.Flush();
-  ++keys_;
+  ++key_count_;
   return block_.size() >= kBlockBytes ? FlushBlock() : absl::OkStatus();
 }
 
@@ -195,7 +195,7 @@ absl::Status CheckpointWriter::FlushBlock() {
   w.Raw(block_);
   w.Flush();
   block_.clear();
-  ++blocks_;
+  ++block_count_;
   return Write(bytes);
 }
 
@@ -203,8 +203,8 @@ absl::Status CheckpointWriter::Finish() {
   WR_RETURN_IF_ERROR(FlushBlock());
   std::string counts;
   Writer c(&counts);
-  c.U64(keys_);
-  c.U64(blocks_);
+  c.U64(key_count_);
+  c.U64(block_count_);
   c.Flush();
   std::string bytes;
   Writer w(&bytes);

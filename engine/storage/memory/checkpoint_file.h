@@ -63,8 +63,8 @@ class CheckpointWriter {
   std::unique_ptr<env::File> file_;
   std::uint64_t number_ = 0;
   std::uint64_t offset_ = 0;
-  std::uint64_t keys_ = 0;
-  std::uint64_t blocks_ = 0;
+  std::uint64_t key_count_ = 0;
+  std::uint64_t block_count_ = 0;
   std::string block_;
 };
 

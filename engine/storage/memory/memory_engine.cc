@@ -15,7 +15,8 @@ namespace wringer::storage::memory {
 namespace {
 
 constexpr std::uint64_t kStepBytes = 256 << 10;
-constexpr std::uint64_t kNoBudget = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t kUnlimitedBudget =
+    std::numeric_limits<std::uint64_t>::max();
 
 class TableView : public ReadView {
  public:
@@ -47,8 +48,9 @@ class TableIterator : public Iterator {
   Slice value() const override { return cursor_.value(); }
   absl::Status status() const override { return absl::OkStatus(); }
 
+  // Keeps the versions that cursor_ reads.
  private:
-  const TableView view_;  // keeps the versions that cursor_ reads
+  const TableView view_;
   Table::Cursor cursor_;
 };
 
@@ -83,7 +85,7 @@ MemoryEngine::MemoryEngine(const EngineOptions& options, env::Env* env,
                            LogBarrier barrier)
     : options_(options),
       env_(env),
-      barrier_(std::move(barrier)),
+      log_barrier_(std::move(barrier)),
       journal_(options.journal, options.wal, PathOf("journal"), env),
       checkpoint_mutex_(env->fibers) {}
 
@@ -96,17 +98,17 @@ absl::StatusOr<RecoveryReport> MemoryEngine::Open() {
   const auto replay = [this](WriteBatch* batch, SequenceNumber seq,
                              std::size_t bytes) {
     table_->Consume(batch, seq);
-    last_ = seq;
+    last_sequence_ = seq;
     bytes_since_checkpoint_ += bytes;
   };
   WR_RETURN_IF_ERROR(journal_.Open({.generation = checkpoint_.generation,
                                     .sequence = checkpoint_.sequence,
-                                    .wal = checkpoint_.wal},
+                                    .wal_id = checkpoint_.wal},
                                    replay, &report));
-  report.recovered = last_;
+  report.recovered_sequence = last_sequence_;
   if (TraceEnabled()) {
     Trace("storage.open",
-          absl::StrCat(options_.directory, " sequence=", last_.value(),
+          absl::StrCat(options_.directory, " sequence=", last_sequence_.value(),
                        " checkpoint=", checkpoint_.number,
                        " of sequence=", checkpoint_.sequence.value()));
   }
@@ -120,7 +122,7 @@ absl::Status MemoryEngine::LoadCheckpoint() {
     const auto number = ParseCheckpointFileName(name);
     if (number.has_value()) newest = std::max(newest, *number);
   }
-  next_number_ = newest + 1;
+  next_file_number_ = newest + 1;
   if (newest > 0) {
     WriteBatch batch;
     const auto put = [&batch](Slice k, Slice v) { batch.Put(k, v); };
@@ -129,7 +131,7 @@ absl::Status MemoryEngine::LoadCheckpoint() {
         ReadCheckpoint(env_->files, PathOf(CheckpointFileName(newest)), newest,
                        put));
     table_->Apply(batch, checkpoint_.sequence);
-    last_ = checkpoint_.sequence;
+    last_sequence_ = checkpoint_.sequence;
     // The name of the newest checkpoint may not be durable yet. Sync the
     // directory before older files are removed.
     WR_RETURN_IF_ERROR(env_->files->SyncDirectory(options_.directory));
@@ -156,12 +158,12 @@ absl::Status MemoryEngine::Consume(WriteBatch* batch, SequenceNumber seq,
                                         " writes=", batch->writes().size()));
   }
   table_->Consume(batch, seq);
-  last_ = seq;
+  last_sequence_ = seq;
   return absl::OkStatus();
 }
 
 SequenceNumber MemoryEngine::durable_sequence() const {
-  return std::max(checkpoint_.sequence, journal_.synced());
+  return std::max(checkpoint_.sequence, journal_.synced_sequence());
 }
 
 // ---- reads ----
@@ -194,11 +196,12 @@ bool MemoryEngine::TryFindInMemory(Slice key, std::string*,
 }
 
 std::unique_ptr<ReadView> MemoryEngine::NewReadView() {
-  return std::make_unique<TableView>(table_, last_);
+  return std::make_unique<TableView>(table_, last_sequence_);
 }
 
 std::unique_ptr<Iterator> MemoryEngine::NewIterator(const ReadView* view) {
-  if (view == nullptr) return std::make_unique<TableIterator>(table_, last_);
+  if (view == nullptr)
+    return std::make_unique<TableIterator>(table_, last_sequence_);
   const TableView& at = ViewOf(view);
   return std::make_unique<TableIterator>(at.table(), at.sequence());
 }
@@ -209,49 +212,50 @@ absl::Status MemoryEngine::Checkpoint() {
   env::MutexLock lock(&checkpoint_mutex_);
   // A checkpoint in progress may lack the latest batches: start a new one.
   AbandonCheckpoint();
-  WR_RETURN_IF_ERROR(Begin());
-  return Step(kNoBudget);
+  WR_RETURN_IF_ERROR(BeginCheckpoint());
+  return ContinueCheckpoint(kUnlimitedBudget);
 }
 
 bool MemoryEngine::HasWork() const {
-  return progress_ != nullptr ||
+  return running_checkpoint_ != nullptr ||
          bytes_since_checkpoint_ >= options_.checkpoint_bytes ||
-         journal_.HasOutgrown(options_.checkpoint_bytes);
+         journal_.NeedsEarlyCheckpoint(options_.checkpoint_bytes);
 }
 
 absl::Status MemoryEngine::Work() {
   env::MutexLock lock(&checkpoint_mutex_);
   if (!HasWork()) return absl::OkStatus();
-  if (progress_ == nullptr) WR_RETURN_IF_ERROR(Begin());
-  return Step(kStepBytes);
+  if (running_checkpoint_ == nullptr) WR_RETURN_IF_ERROR(BeginCheckpoint());
+  return ContinueCheckpoint(kStepBytes);
 }
 
-absl::Status MemoryEngine::Begin() {
-  WR_CHECK(progress_ == nullptr);
+absl::Status MemoryEngine::BeginCheckpoint() {
+  WR_CHECK(running_checkpoint_ == nullptr);
   // A checkpoint that does not fit would fill the disk and stop the log too.
   if (env_->files->FreeBytes() < table_->live_bytes()) {
     return absl::ResourceExhaustedError("a checkpoint waits for disk space");
   }
   auto progress = std::make_unique<CheckpointInProgress>();
-  progress->header = {.number = next_number_++,
+  progress->header = {.number = next_file_number_++,
                       .generation = journal_.generation(),
-                      .sequence = last_,
+                      .sequence = last_sequence_,
                       .wal = journal_.id()};
   progress->covered_lsn = journal_.end();
   progress->view = NewReadView();
-  progress->cursor.emplace(table_.get(), last_);
+  progress->cursor.emplace(table_.get(), last_sequence_);
   progress->cursor->Seek(Slice());
-  progress->temporary =
+  progress->temporary_path =
       PathOf(CheckpointFileName(progress->header.number) + ".tmp");
   bytes_since_checkpoint_ = 0;
-  progress_ = std::move(progress);
+  running_checkpoint_ = std::move(progress);
   if (TraceEnabled()) Trace("storage.checkpoint", "begins");
-  auto writer = StartFile(progress_->header, progress_->temporary);
+  auto writer = StartFile(running_checkpoint_->header,
+                          running_checkpoint_->temporary_path);
   if (!writer.ok()) {
     AbandonCheckpoint();
     return writer.status();
   }
-  progress_->writer = *std::move(writer);
+  running_checkpoint_->writer = *std::move(writer);
   return absl::OkStatus();
 }
 
@@ -263,25 +267,27 @@ absl::StatusOr<std::unique_ptr<CheckpointWriter>> MemoryEngine::StartFile(
 }
 
 // Writes about `budget` more bytes, and publishes the file when it is complete.
-absl::Status MemoryEngine::Step(std::uint64_t budget) {
-  CheckpointWriter& writer = *progress_->writer;
-  Table::Cursor& cursor = *progress_->cursor;
+absl::Status MemoryEngine::ContinueCheckpoint(std::uint64_t budget) {
+  CheckpointWriter& writer = *running_checkpoint_->writer;
+  Table::Cursor& cursor = *running_checkpoint_->cursor;
   const std::uint64_t until =
-      budget == kNoBudget ? kNoBudget : writer.bytes() + budget;
+      budget == kUnlimitedBudget ? kUnlimitedBudget : writer.bytes() + budget;
   absl::Status done = absl::OkStatus();
   while (done.ok() && cursor.valid() && writer.bytes() < until) {
     done = writer.Add(cursor.key(), cursor.value());
     if (done.ok()) cursor.Next();
   }
-  if (done.ok() && cursor.valid()) return done;  // the next Step continues
+  if (done.ok() && cursor.valid())
+    return done;  // the next ContinueCheckpoint continues
   if (done.ok()) done = writer.Finish();
-  if (done.ok() && barrier_) {
-    barrier_(progress_->header.sequence);
+  if (done.ok() && log_barrier_) {
+    log_barrier_(running_checkpoint_->header.sequence);
   }
   if (done.ok()) {
     checkpoint_bytes_written_ += writer.bytes();
-    done = Publish(progress_->header, progress_->temporary,
-                   progress_->covered_lsn);
+    done = PublishCheckpoint(running_checkpoint_->header,
+                             running_checkpoint_->temporary_path,
+                             running_checkpoint_->covered_lsn);
   }
   if (!done.ok()) Trace("storage.checkpoint_failed", done.message());
   AbandonCheckpoint();
@@ -290,9 +296,9 @@ absl::Status MemoryEngine::Step(std::uint64_t budget) {
 
 // Renames a durable file to its final name. Then removes the previous
 // checkpoint and the journal before `covered_lsn`.
-absl::Status MemoryEngine::Publish(const CheckpointHeader& header,
-                                   const std::string& temporary,
-                                   Lsn covered_lsn) {
+absl::Status MemoryEngine::PublishCheckpoint(const CheckpointHeader& header,
+                                             const std::string& temporary,
+                                             Lsn covered_lsn) {
   const std::uint64_t former = checkpoint_.number;
   WR_RETURN_IF_ERROR(env_->files->Rename(
       temporary, PathOf(CheckpointFileName(header.number))));
@@ -313,10 +319,11 @@ absl::Status MemoryEngine::Publish(const CheckpointHeader& header,
 
 // Ends a checkpoint. Removes its file unless that was published.
 void MemoryEngine::AbandonCheckpoint() {
-  if (progress_ == nullptr) return;
-  const std::string temporary = progress_->temporary;
-  const bool published = checkpoint_.number == progress_->header.number;
-  progress_.reset();
+  if (running_checkpoint_ == nullptr) return;
+  const std::string temporary = running_checkpoint_->temporary_path;
+  const bool published =
+      checkpoint_.number == running_checkpoint_->header.number;
+  running_checkpoint_.reset();
   if (!published) RemoveFile(temporary);
 }
 
@@ -335,10 +342,10 @@ std::unique_ptr<Replacement> MemoryEngine::Replace() {
 
 absl::Status MemoryEngine::ReplaceContents(std::shared_ptr<Table> table,
                                            SequenceNumber seq) {
-  WR_RETURN_IF_ERROR(journal_.latched());
+  WR_RETURN_IF_ERROR(journal_.latched_error());
   env::MutexLock lock(&checkpoint_mutex_);
   AbandonCheckpoint();
-  CheckpointHeader header{.number = next_number_++,
+  CheckpointHeader header{.number = next_file_number_++,
                           .generation = journal_.generation() + 1,
                           .sequence = seq,
                           .wal = journal_.id()};
@@ -349,19 +356,20 @@ absl::Status MemoryEngine::ReplaceContents(std::shared_ptr<Table> table,
     RemoveFile(temporary);
     return written;
   }
-  const absl::Status published = Publish(header, temporary, journal_.end());
+  const absl::Status published =
+      PublishCheckpoint(header, temporary, journal_.end());
   if (!published.ok()) {
     // Recovery may find the old or the new checkpoint, so refuse all writes.
     journal_.Latch(published);
     return absl::UnavailableError(published.message());
   }
   table_ = std::move(table);
-  last_ = seq;
+  last_sequence_ = seq;
   journal_.StartGeneration(seq);
   bytes_since_checkpoint_ = 0;
   if (TraceEnabled()) {
-    Trace("storage.replace",
-          absl::StrCat("sequence=", seq.value(), " keys=", table_->keys()));
+    Trace("storage.replace", absl::StrCat("sequence=", seq.value(),
+                                          " keys=", table_->key_count()));
   }
   return absl::OkStatus();
 }
@@ -407,7 +415,7 @@ absl::StatusOr<VerifyResult> MemoryEngine::Verify(std::uint64_t budget) {
 
 EngineStats MemoryEngine::stats() const {
   EngineStats stats;
-  stats.keys = table_->keys();
+  stats.keys = table_->key_count();
   stats.files = 1 + failed_removals_.size();
   stats.live_bytes = table_->live_bytes();
   stats.bytes_written = checkpoint_bytes_written_;

@@ -57,7 +57,7 @@ class MemoryEngine : public StorageEngine {
   std::unique_ptr<Iterator> NewIterator(const ReadView* view) override;
   absl::Status Checkpoint() override;
   SequenceNumber durable_sequence() const override;
-  SequenceNumber last_sequence() const override { return last_; }
+  SequenceNumber last_sequence() const override { return last_sequence_; }
   std::unique_ptr<Replacement> Replace() override;
   bool HasWork() const override;
   absl::Status Work() override;
@@ -70,7 +70,7 @@ class MemoryEngine : public StorageEngine {
   // A checkpoint being written.
   struct CheckpointInProgress {
     CheckpointHeader header;
-    std::string temporary;
+    std::string temporary_path;
     std::unique_ptr<CheckpointWriter> writer;
     std::unique_ptr<ReadView> view;
     std::optional<Table::Cursor> cursor;
@@ -81,22 +81,22 @@ class MemoryEngine : public StorageEngine {
   absl::Status LoadCheckpoint();
 
   // Steps of a checkpoint. REQUIRES: checkpoint_mutex_ is held.
-  absl::Status Begin();
+  absl::Status BeginCheckpoint();
   absl::StatusOr<std::unique_ptr<CheckpointWriter>> StartFile(
       const CheckpointHeader& header, const std::string& path);
-  absl::Status Step(std::uint64_t budget);
+  absl::Status ContinueCheckpoint(std::uint64_t budget);
   absl::Status WriteImage(const CheckpointHeader& header,
                           const std::string& path, const Table& table);
   absl::Status ReplaceContents(std::shared_ptr<Table> table,
                                SequenceNumber seq);
-  absl::Status Publish(const CheckpointHeader& header,
-                       const std::string& temporary, Lsn covered_lsn);
+  absl::Status PublishCheckpoint(const CheckpointHeader& header,
+                                 const std::string& temporary, Lsn covered_lsn);
   void AbandonCheckpoint();
   // Also removes the files whose removal has failed before.
   void RemoveFile(std::string path);
 
   bool TraceEnabled() const {
-    return env_->trace->on(env::Component::kStorage);
+    return env_->trace->enabled(env::Component::kStorage);
   }
   void Trace(Slice word, Slice detail) const {
     env_->trace->Log(env::Component::kStorage, word, detail);
@@ -107,17 +107,17 @@ class MemoryEngine : public StorageEngine {
 
   const EngineOptions options_;
   env::Env* const env_;
-  const LogBarrier barrier_;
+  const LogBarrier log_barrier_;
   // Shared with read views and iterators. A replacement swaps in a new table.
   std::shared_ptr<Table> table_ = std::make_shared<Table>();
-  SequenceNumber last_;
+  SequenceNumber last_sequence_;
   Journal journal_;
 
   env::Mutex checkpoint_mutex_;
-  std::unique_ptr<CheckpointInProgress> progress_;
+  std::unique_ptr<CheckpointInProgress> running_checkpoint_;
   CheckpointHeader checkpoint_;  // the newest durable one; number 0: none
   std::vector<std::string> failed_removals_;
-  std::uint64_t next_number_ = 1;
+  std::uint64_t next_file_number_ = 1;
   std::uint64_t bytes_since_checkpoint_ = 0;
 
   std::unique_ptr<CheckpointScrub> scrub_;  // null: Verify begins a new pass

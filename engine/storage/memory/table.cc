@@ -24,24 +24,24 @@ void Table::Consume(WriteBatch* batch, SequenceNumber seq) {
 }
 
 Node* Table::Find(Slice key) const {
-  const auto it = by_key_.find(key);
-  return it == by_key_.end() ? nullptr : *it;
+  const auto it = nodes_by_key_.find(key);
+  return it == nodes_by_key_.end() ? nullptr : *it;
 }
 
 const std::string* Table::Get(Slice key) const {
   const Node* const node = Find(key);
-  return node != nullptr && node->live ? &node->value : nullptr;
+  return node != nullptr && node->has_value ? &node->value : nullptr;
 }
 
 namespace {
 
 // The value of `node` at `at`, or null.
 const std::string* ValueAt(const Node& node, SequenceNumber at) {
-  if (node.seq <= at) return node.live ? &node.value : nullptr;
+  if (node.seq <= at) return node.has_value ? &node.value : nullptr;
   const Version* version = node.older.get();
   while (version != nullptr && version->seq > at)
     version = version->older.get();
-  return version != nullptr && version->live ? &version->value : nullptr;
+  return version != nullptr && version->has_value ? &version->value : nullptr;
 }
 
 // Gives `*stored` the contents of `*value`. A small value is copied, so that
@@ -68,16 +68,16 @@ const std::string* Table::GetAt(Slice key, SequenceNumber at) const {
 void Table::Put(Slice key, std::string* value, SequenceNumber seq) {
   Node* node = Find(key);
   const bool fresh = node == nullptr;
-  if (!fresh && node->live) {
+  if (!fresh && node->has_value) {
     live_bytes_ -= node->value.size();
   } else {
-    ++keys_;
+    ++key_count_;
     live_bytes_ += key.size();
   }
   if (fresh) {
     auto owned = std::make_unique<Node>(key);
     node = owned.get();
-    by_key_.insert(node);
+    nodes_by_key_.insert(node);
     map_.emplace(node->key, std::move(owned));
     ++structure_version_;
     node->value = *value;  // a copy has no unused capacity
@@ -86,7 +86,7 @@ void Table::Put(Slice key, std::string* value, SequenceNumber seq) {
     Replace(&node->value, value);
   }
   node->seq = seq;
-  node->live = true;
+  node->has_value = true;
   live_bytes_ += node->value.size();
 }
 
@@ -102,8 +102,8 @@ void Table::DeleteRange(Slice begin, Slice end, SequenceNumber seq) {
 
 Table::Map::iterator Table::DeleteAt(Map::iterator it, SequenceNumber seq) {
   Node& node = *it->second;
-  if (node.live) {
-    --keys_;
+  if (node.has_value) {
+    --key_count_;
     live_bytes_ -= node.key.size() + node.value.size();
   }
   PreserveForReaders(node);
@@ -112,13 +112,13 @@ Table::Map::iterator Table::DeleteAt(Map::iterator it, SequenceNumber seq) {
     return Erase(it);
   }
   node.value.clear();
-  node.live = false;
+  node.has_value = false;
   node.seq = seq;
   return ++it;
 }
 
 Table::Map::iterator Table::Erase(Map::iterator it) {
-  by_key_.erase(it->first);
+  nodes_by_key_.erase(it->first);
   // The map's key is a slice of the node, so the node must live longer.
   const std::unique_ptr<Node> node = std::move(it->second);
   ++structure_version_;
@@ -129,7 +129,7 @@ void Table::PreserveForReaders(Node& node) {
   if (!IsVisibleToReader(node.seq)) return;
   auto old = std::make_unique<Version>();
   old->seq = node.seq;
-  old->live = node.live;
+  old->has_value = node.has_value;
   old->value = std::move(node.value);
   old->older = std::move(node.older);
   node.older = std::move(old);
@@ -138,21 +138,22 @@ void Table::PreserveForReaders(Node& node) {
 }
 
 void Table::Unpin(SequenceNumber at) {
-  const auto pin = pins_.find(at);
-  WR_CHECK(pin != pins_.end());
-  const bool was_oldest = pin == pins_.begin();
+  const auto pin = pin_counts_.find(at);
+  WR_CHECK(pin != pin_counts_.end());
+  const bool was_oldest = pin == pin_counts_.begin();
   if (--pin->second > 0) return;
-  pins_.erase(pin);
+  pin_counts_.erase(pin);
   if (!was_oldest) return;
   // If no read view is left, only the newest versions must be kept.
-  const SequenceNumber oldest =
-      pins_.empty() ? SequenceNumber{~std::uint64_t{0}} : pins_.begin()->first;
+  const SequenceNumber oldest = pin_counts_.empty()
+                                    ? SequenceNumber{~std::uint64_t{0}}
+                                    : pin_counts_.begin()->first;
   const StringSet untidy = std::exchange(keys_to_trim_, {});
-  for (const std::string& key : untidy) Trim(key, oldest);
+  for (const std::string& key : untidy) TrimOldVersions(key, oldest);
 }
 
 // Drops the versions of `key` that no reader at or after `oldest` can see.
-void Table::Trim(const std::string& key, SequenceNumber oldest) {
+void Table::TrimOldVersions(const std::string& key, SequenceNumber oldest) {
   const auto it = map_.find(key);
   if (it == map_.end()) return;
   Node& node = *it->second;
@@ -168,7 +169,7 @@ void Table::Trim(const std::string& key, SequenceNumber oldest) {
   link->reset();
   if (node.older != nullptr) {
     keys_to_trim_.insert(key);
-  } else if (!node.live) {
+  } else if (!node.has_value) {
     Erase(it);
   }
 }
@@ -176,7 +177,7 @@ void Table::Trim(const std::string& key, SequenceNumber oldest) {
 void Table::Cursor::Seek(Slice target) {
   it_ = table_->map_.lower_bound(target);
   structure_version_ = table_->structure_version_;
-  next_ = end_ = 0;
+  prefetched_next_ = prefetched_end_ = 0;
   SkipToVisible();
 }
 
@@ -185,7 +186,7 @@ void Table::Cursor::Next() {
   if (structure_version_ != table_->structure_version_) {
     it_ = table_->map_.upper_bound(key_);
     structure_version_ = table_->structure_version_;
-    next_ = end_ = 0;
+    prefetched_next_ = prefetched_end_ = 0;
   }
   SkipToVisible();
 }
@@ -194,11 +195,11 @@ void Table::Cursor::SeekBefore(const Slice* target) {
   const Map& map = table_->map_;
   it_ = target == nullptr ? map.end() : map.lower_bound(*target);
   structure_version_ = table_->structure_version_;
-  next_ = end_ = 0;
+  prefetched_next_ = prefetched_end_ = 0;
   valid_ = false;
   while (!valid_ && it_ != map.begin()) {
     --it_;
-    const std::string* const value = ValueAt(*it_->second, at_);
+    const std::string* const value = ValueAt(*it_->second, read_sequence_);
     if (value == nullptr) continue;
     valid_ = true;
     SetCurrent(it_->first, *value);
@@ -208,23 +209,25 @@ void Table::Cursor::SeekBefore(const Slice* target) {
 
 // Prefetches the next nodes together, because most are not in the CPU cache.
 void Table::Cursor::PrefetchNodes() {
-  next_ = end_ = 0;
-  for (; end_ < prefetched_.size() && it_ != table_->map_.end(); ++it_) {
+  prefetched_next_ = prefetched_end_ = 0;
+  for (; prefetched_end_ < prefetched_.size() && it_ != table_->map_.end();
+       ++it_) {
     const Node* const node = it_->second.get();
     __builtin_prefetch(node);
     __builtin_prefetch(&node->older);
-    prefetched_[end_++] = {it_->first, node};
+    prefetched_[prefetched_end_++] = {it_->first, node};
   }
 }
 
-// Skips keys that are invisible at `at_`, up to the first visible one.
+// Skips keys that are invisible at `read_sequence_`, up to the first visible
+// one.
 void Table::Cursor::SkipToVisible() {
   while (true) {
-    if (next_ == end_) PrefetchNodes();
-    valid_ = next_ < end_;
+    if (prefetched_next_ == prefetched_end_) PrefetchNodes();
+    valid_ = prefetched_next_ < prefetched_end_;
     if (!valid_) return;
-    const auto& [key, node] = prefetched_[next_++];
-    const std::string* const value = ValueAt(*node, at_);
+    const auto& [key, node] = prefetched_[prefetched_next_++];
+    const std::string* const value = ValueAt(*node, read_sequence_);
     if (value == nullptr) continue;
     return SetCurrent(key, *value);
   }

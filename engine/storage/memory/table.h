@@ -29,7 +29,7 @@ namespace wringer::storage::memory {
 // One version of a key. `older` is the version before it.
 struct Version {
   SequenceNumber seq;
-  bool live = false;
+  bool has_value = false;
   std::string value;
   std::unique_ptr<Version> older;
 
@@ -44,7 +44,7 @@ struct Node {
 
   // The fields that each lookup reads are together, for the CPU cache.
   const std::string key;
-  bool live = false;  // false: a tombstone, kept for pinned readers
+  bool has_value = false;  // false: a tombstone, kept for pinned readers
   SequenceNumber seq;
   std::string value;
   std::unique_ptr<Version> older;
@@ -73,11 +73,11 @@ class Table {
 
   // Keeps the versions that a reader at `at` can see. REQUIRES: `at` is pinned
   // already, or nothing newer has been applied.
-  void Pin(SequenceNumber at) { ++pins_[at]; }
+  void Pin(SequenceNumber at) { ++pin_counts_[at]; }
   // REQUIRES: `at` is pinned.
   void Unpin(SequenceNumber at);
 
-  std::uint64_t keys() const { return keys_; }
+  std::uint64_t key_count() const { return key_count_; }
   std::uint64_t live_bytes() const { return live_bytes_; }
   // The number of older versions that are kept for pinned readers; for tests.
   std::uint64_t old_versions() const { return old_versions_; }
@@ -86,7 +86,8 @@ class Table {
   // newer is applied before or while the cursor is used.
   class Cursor {
    public:
-    Cursor(const Table* table, SequenceNumber at) : table_(table), at_(at) {}
+    Cursor(const Table* table, SequenceNumber at)
+        : table_(table), read_sequence_(at) {}
     void Seek(Slice target);
     void Next();
     // Goes to the last key below `*target`, or to the last one if it is null.
@@ -97,25 +98,26 @@ class Table {
     Slice key() const { return key_; }
     Slice value() const { return value_; }
 
+    // A node with its key.
    private:
-    using KeyAndNode = std::pair<Slice, const Node*>;  // a node with its key
+    using KeyAndNode = std::pair<Slice, const Node*>;
 
     void SkipToVisible();
     void PrefetchNodes();
     void SetCurrent(Slice key, const std::string& value);
 
     const Table* table_;
-    SequenceNumber at_;
+    SequenceNumber read_sequence_;
     bool valid_ = false;
     Slice key_;
     Slice value_;
     std::string short_value_;  // copy of a short value; see `SetCurrent`
-    // prefetched_[next_, end_) are prefetched nodes, and it_ is the position
-    // after them. They are valid while structure_version_ equals the table's
-    // structure_version_.
+    // prefetched_[prefetched_next_, prefetched_end_) are prefetched nodes, and
+    // it_ is the position after them. They are valid while structure_version_
+    // equals the table's structure_version_.
     std::array<KeyAndNode, 8> prefetched_;
-    std::size_t next_ = 0;
-    std::size_t end_ = 0;
+    std::size_t prefetched_next_ = 0;
+    std::size_t prefetched_end_ = 0;
     absl::btree_map<Slice, std::unique_ptr<Node>>::const_iterator it_;
     std::uint64_t structure_version_ = 0;
   };
@@ -137,9 +139,9 @@ class Table {
   // Moves the newest version to the list of older ones if a pinned reader can
   // see it. The caller must then set a new value.
   void PreserveForReaders(Node& node);
-  void Trim(const std::string& key, SequenceNumber oldest);
+  void TrimOldVersions(const std::string& key, SequenceNumber oldest);
   bool IsVisibleToReader(SequenceNumber seq) const {
-    return !pins_.empty() && pins_.rbegin()->first >= seq;
+    return !pin_counts_.empty() && pin_counts_.rbegin()->first >= seq;
   }
 
   static Slice KeyOf(Slice key) { return key; }
@@ -155,14 +157,14 @@ class Table {
 
   Map map_;
   // Never iterated.
-  absl::flat_hash_set<Node*, KeyHash, SameKey> by_key_;
-  std::map<SequenceNumber, std::uint64_t> pins_;
+  absl::flat_hash_set<Node*, KeyHash, SameKey> nodes_by_key_;
+  std::map<SequenceNumber, std::uint64_t> pin_counts_;
   // Keys with older versions or tombstones, to be trimmed when pins are
   // removed.
   StringSet keys_to_trim_;
   // Incremented when iterators become invalid.
   std::uint64_t structure_version_ = 0;
-  std::uint64_t keys_ = 0;
+  std::uint64_t key_count_ = 0;
   std::uint64_t live_bytes_ = 0;
   std::uint64_t old_versions_ = 0;
 };

@@ -24,8 +24,8 @@ constexpr std::array<const char*, 11> kSql = {
     "UPDATE state SET sequence = ?1, keys = ?2",
 };
 
-constexpr std::size_t kScanRows = 64;
-constexpr std::size_t kScanBytes = 16 << 10;
+constexpr std::size_t kMaxScanRows = 64;
+constexpr std::size_t kMaxScanBytes = 16 << 10;
 
 const char* JournalModeName(JournalMode mode) {
   switch (mode) {
@@ -77,7 +77,7 @@ Slice Column(sqlite3_stmt* statement, int column) {
 
 absl::StatusOr<std::unique_ptr<Connection>> Connection::Open(
     Vfs* vfs, const std::string& path, const Options& options, bool create) {
-  static_assert(kSql.size() == kQueries);
+  static_assert(kSql.size() == kQueryCount);
   std::unique_ptr<Connection> connection(new Connection(vfs, options));
   // The engine uses one thread, so SQLite needs no lock for a connection.
   const int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX |
@@ -127,7 +127,7 @@ absl::Status Connection::CreateTables() {
       "id INTEGER PRIMARY KEY, sequence INTEGER, keys INTEGER);"
       "INSERT OR IGNORE INTO state VALUES (1, 0, 0);"
       "DROP TABLE IF EXISTS staged"));
-  return End();
+  return CommitTransaction();
 }
 
 // ---- errors ----
@@ -190,19 +190,19 @@ absl::StatusOr<std::uint64_t> Connection::Run(Query query, Slice first,
 
 // In WAL mode, commits become durable in order even if they are not synced. A
 // rollback journal does not guarantee that, so it is always synced.
-absl::Status Connection::SetSynced(bool synced) {
+absl::Status Connection::SetSyncOnCommit(bool synced) {
   const bool lower = !synced && options_.journal_mode == JournalMode::kWal &&
                      options_.synchronous > Synchronous::kNormal;
-  if (synced_ == !lower) return absl::OkStatus();
+  if (sync_on_commit_ == !lower) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Execute(absl::StrCat(
       "PRAGMA synchronous = ",
       SynchronousName(lower ? Synchronous::kNormal : options_.synchronous))));
-  synced_ = !lower;
+  sync_on_commit_ = !lower;
   return absl::OkStatus();
 }
 
 absl::Status Connection::BeginWrite(bool synced) {
-  WR_RETURN_IF_ERROR(SetSynced(synced));
+  WR_RETURN_IF_ERROR(SetSyncOnCommit(synced));
   return Execute("BEGIN IMMEDIATE");
 }
 
@@ -210,13 +210,13 @@ absl::Status Connection::Commit(const DatabaseState& state) {
   WR_ASSIGN_OR_RETURN(sqlite3_stmt* const statement, Prepare(kWriteState));
   sqlite3_bind_int64(statement, 1,
                      static_cast<sqlite3_int64>(state.sequence.value()));
-  sqlite3_bind_int64(statement, 2, static_cast<sqlite3_int64>(state.keys));
+  sqlite3_bind_int64(statement, 2, static_cast<sqlite3_int64>(state.key_count));
   const int code = sqlite3_step(statement);
   const absl::Status status =
       code == SQLITE_DONE ? absl::OkStatus() : Error(code);
   sqlite3_reset(statement);
   WR_RETURN_IF_ERROR(status);
-  return End();
+  return CommitTransaction();
 }
 
 void Connection::Rollback() {
@@ -247,7 +247,7 @@ absl::Status Connection::Apply(const WriteBatch& batch, std::uint64_t* keys) {
   return absl::OkStatus();
 }
 
-absl::Status Connection::Stage(const WriteBatch& run) {
+absl::Status Connection::WriteToStagingTable(const WriteBatch& run) {
   for (const Write& write : run.writes()) {
     WR_CHECK(write.kind == Write::Kind::kPut);
     WR_RETURN_IF_ERROR(Run(kStage, write.key, write.value).status());
@@ -255,13 +255,13 @@ absl::Status Connection::Stage(const WriteBatch& run) {
   return absl::OkStatus();
 }
 
-absl::Status Connection::ClearStage() {
+absl::Status Connection::ClearStagingTable() {
   return Execute(
       "DROP TABLE IF EXISTS staged; CREATE TABLE staged("
       "key BLOB PRIMARY KEY NOT NULL, value BLOB NOT NULL) WITHOUT ROWID");
 }
 
-absl::Status Connection::SwitchToStage() {
+absl::Status Connection::SwitchToStagingTable() {
   return Execute("DROP TABLE entries; ALTER TABLE staged RENAME TO entries");
 }
 
@@ -286,7 +286,8 @@ absl::StatusOr<DatabaseState> Connection::ReadState() {
   DatabaseState state;
   state.sequence = SequenceNumber{
       static_cast<std::uint64_t>(sqlite3_column_int64(statement, 0))};
-  state.keys = static_cast<std::uint64_t>(sqlite3_column_int64(statement, 1));
+  state.key_count =
+      static_cast<std::uint64_t>(sqlite3_column_int64(statement, 1));
   sqlite3_reset(statement);
   return state;
 }
@@ -329,7 +330,7 @@ absl::Status Connection::ReadRows(sqlite3_stmt* statement,
                                   std::vector<Row>* rows, bool* end) {
   std::size_t bytes = 0;
   int code = SQLITE_ROW;
-  while (rows->size() < kScanRows && bytes < kScanBytes) {
+  while (rows->size() < kMaxScanRows && bytes < kMaxScanBytes) {
     code = sqlite3_step(statement);
     if (code != SQLITE_ROW) break;
     const Slice key = Column(statement, 0);
@@ -364,7 +365,7 @@ absl::Status Connection::CheckpointWal() {
   return code == SQLITE_OK ? absl::OkStatus() : Error(code);
 }
 
-absl::Status Connection::LimitLog(std::uint64_t bytes) {
+absl::Status Connection::SetLogSizeLimit(std::uint64_t bytes) {
   return Execute(absl::StrCat("PRAGMA journal_size_limit = ", bytes));
 }
 
@@ -377,12 +378,12 @@ absl::Status Connection::CopyTo(const std::string& path) {
   // After a failed rollback, the next read repeats it from the journal. Do this
   // while syncs are on, or a power loss leaves half a transaction.
   WR_RETURN_IF_ERROR(ReadState().status());
-  synced_.reset();
+  sync_on_commit_.reset();
   WR_RETURN_IF_ERROR(
       Execute("PRAGMA secure_delete = ON; PRAGMA synchronous = OFF"));
   const absl::Status copied = Execute(absl::StrCat("VACUUM INTO '", path, "'"));
   absl::Status restored = Execute("PRAGMA secure_delete = OFF");
-  restored.Update(SetSynced(true));
+  restored.Update(SetSyncOnCommit(true));
   return copied.ok() ? restored : copied;
 }
 

@@ -9,7 +9,7 @@
 // contents at once, the engine fills `staged` and renames it to `entries`.
 //
 // Every function must be called inside Vfs::Run. Only the destructor may also
-// be called after Vfs::Fence. Error codes have the same meaning as in
+// be called after Vfs::FailAllIo. Error codes have the same meaning as in
 // StorageEngine.
 #ifndef WR_ENGINE_STORAGE_SQLITE_CONNECTION_H_
 #define WR_ENGINE_STORAGE_SQLITE_CONNECTION_H_
@@ -37,7 +37,7 @@ namespace wringer::storage::sqlite {
 // The row of `state`.
 struct DatabaseState {
   SequenceNumber sequence;
-  std::uint64_t keys = 0;
+  std::uint64_t key_count = 0;
 };
 
 using Row = std::pair<std::string, std::string>;
@@ -57,7 +57,7 @@ class Connection {
   // the options tell SQLite to sync less.
   absl::Status BeginWrite(bool synced);
   absl::Status Commit(const DatabaseState& state);
-  absl::Status End() { return Execute("COMMIT"); }
+  absl::Status CommitTransaction() { return Execute("COMMIT"); }
   // Ignores errors, because SQLite may have rolled back already. SQLite rolls
   // back when any statement of the transaction fails with an I/O error, even a
   // SELECT.
@@ -68,10 +68,10 @@ class Connection {
   // Also updates `*keys`, the number of keys.
   absl::Status Apply(const WriteBatch& batch, std::uint64_t* keys);
   // Writes the puts of `run` to `staged`.
-  absl::Status Stage(const WriteBatch& run);
-  absl::Status ClearStage();
+  absl::Status WriteToStagingTable(const WriteBatch& run);
+  absl::Status ClearStagingTable();
   // Replaces `entries` by `staged`.
-  absl::Status SwitchToStage();
+  absl::Status SwitchToStagingTable();
 
   // ---- reading ----
   // Starts a snapshot: until EndRead, all reads of this connection see the same
@@ -93,7 +93,7 @@ class Connection {
   // the option `synchronous` is off.
   absl::Status CheckpointWal();
   // After a checkpoint, the log file is truncated to at most `bytes`.
-  absl::Status LimitLog(std::uint64_t bytes);
+  absl::Status SetLogSizeLimit(std::uint64_t bytes);
   // Writes a copy of the database as it is now.
   absl::Status CopyTo(const std::string& path);
 
@@ -111,13 +111,13 @@ class Connection {
     kStage,
     kReadState,
     kWriteState,
-    kQueries,
+    kQueryCount,
   };
 
   Connection(Vfs* vfs, const Options& options) : vfs_(vfs), options_(options) {}
   absl::Status Configure();
   absl::Status Execute(const std::string& sql);
-  absl::Status SetSynced(bool synced);
+  absl::Status SetSyncOnCommit(bool synced);
   // A statement ready to be bound; prepared at its first use.
   absl::StatusOr<sqlite3_stmt*> Prepare(Query query);
   // Runs a statement that returns no rows; returns how many rows it changed.
@@ -134,8 +134,8 @@ class Connection {
   Vfs* const vfs_;
   const Options options_;
   sqlite3* db_ = nullptr;
-  std::array<sqlite3_stmt*, kQueries> statements_{};
-  std::optional<bool> synced_;  // last `PRAGMA synchronous` setting
+  std::array<sqlite3_stmt*, kQueryCount> statements_{};
+  std::optional<bool> sync_on_commit_;  // last `PRAGMA synchronous` setting
 };
 
 }  // namespace wringer::storage::sqlite

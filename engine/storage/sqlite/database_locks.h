@@ -18,13 +18,14 @@ namespace wringer::storage::sqlite {
 class LockHolder;
 
 struct DatabaseLocks {
-  int files = 0;  // open handles
-  int shared = 0;
-  const LockHolder* reserved = nullptr;
-  const LockHolder* pending = nullptr;  // also set for an exclusive lock
+  int open_handles = 0;  // open handles
+  int shared_count = 0;
+  const LockHolder* reserved_holder = nullptr;
+  const LockHolder* pending_holder = nullptr;  // also set for an exclusive lock
 
   static constexpr int kIndexLocks = 8;
-  std::array<int, kIndexLocks> index{};  // number of holders; -1: exclusive
+  // Number of holders; -1: exclusive.
+  std::array<int, kIndexLocks> index_lock_counts{};
   int index_users = 0;
   std::vector<std::unique_ptr<char[]>> index_memory;
 };
@@ -32,7 +33,9 @@ struct DatabaseLocks {
 // The locks of one file handle. The functions return SQLite's result codes.
 class LockHolder {
  public:
-  explicit LockHolder(DatabaseLocks* locks) : locks_(locks) { ++locks->files; }
+  explicit LockHolder(DatabaseLocks* locks) : locks_(locks) {
+    ++locks->open_handles;
+  }
   ~LockHolder();
   LockHolder(const LockHolder&) = delete;
   LockHolder& operator=(const LockHolder&) = delete;
@@ -51,8 +54,8 @@ class LockHolder {
   DatabaseLocks* const locks_;
   int level_ = 0;
   bool uses_index_ = false;
-  std::uint32_t index_shared_ = 0;  // one bit per lock
-  std::uint32_t index_exclusive_ = 0;
+  std::uint32_t index_shared_mask_ = 0;  // one bit per lock
+  std::uint32_t index_exclusive_mask_ = 0;
 };
 
 }  // namespace wringer::storage::sqlite

@@ -14,7 +14,7 @@ constexpr std::size_t kChecksumBytes = 8;
 
 }  // namespace
 
-std::uint32_t BigEndian(Slice bytes, std::size_t at) {
+std::uint32_t LoadBigEndian32(Slice bytes, std::size_t at) {
   std::uint32_t word = 0;
   std::memcpy(&word, bytes.data() + at, sizeof word);
   return __builtin_bswap32(word);
@@ -22,19 +22,19 @@ std::uint32_t BigEndian(Slice bytes, std::size_t at) {
 
 void LogChecksum::Add(Slice bytes) {
   for (std::size_t at = 0; at + 8 <= bytes.size(); at += 8) {
-    first_ += Word(bytes, at) + second_;
-    second_ += Word(bytes, at + 4) + first_;
+    first_sum_ += LoadWord(bytes, at) + second_sum_;
+    second_sum_ += LoadWord(bytes, at + 4) + first_sum_;
   }
 }
 
-std::uint32_t LogChecksum::Word(Slice bytes, std::size_t at) const {
-  const std::uint32_t word = BigEndian(bytes, at);
+std::uint32_t LogChecksum::LoadWord(Slice bytes, std::size_t at) const {
+  const std::uint32_t word = LoadBigEndian32(bytes, at);
   return big_endian_ ? word : __builtin_bswap32(word);
 }
 
 bool IsPageOfLog(std::uint64_t offset, std::size_t n) {
   constexpr std::size_t kFirst = kLogHeaderBytes + kFrameHeaderBytes;
-  return n >= kSmallestPage && std::has_single_bit(n) && offset >= kFirst &&
+  return n >= kMinPageBytes && std::has_single_bit(n) && offset >= kFirst &&
          (offset - kFirst) % (n + kFrameHeaderBytes) == 0;
 }
 
@@ -43,23 +43,23 @@ absl::Status ReadPageOfLog(env::File* log, Slice salt, std::uint64_t offset,
   const std::uint64_t frame = offset - kFrameHeaderBytes;
   const std::uint64_t before =
       frame == kLogHeaderBytes
-          ? kChecksumInHeader
-          : frame - n - kFrameHeaderBytes + kChecksumInFrame;
+          ? kHeaderChecksumOffset
+          : frame - n - kFrameHeaderBytes + kFrameChecksumOffset;
   std::string stored;
   WR_RETURN_IF_ERROR(log->ReadAt(before, kChecksumBytes, &stored));
   WR_RETURN_IF_ERROR(log->ReadAt(frame, kFrameHeaderBytes + n, out));
   bool valid = stored.size() == kChecksumBytes &&
                out->size() == kFrameHeaderBytes + n &&
-               Slice(*out).substr(kSaltInFrame, kLogSaltBytes) == salt;
+               Slice(*out).substr(kFrameSaltOffset, kLogSaltBytes) == salt;
   if (valid) {
     // A log has the byte order of the computer that wrote it. That is almost
     // always little-endian, so try it first.
     LogChecksum little(/*big_endian=*/false, stored);
     little.AddFrame(*out);
     LogChecksum big(/*big_endian=*/true, stored);
-    if (!little.Matches(*out, kChecksumInFrame)) big.AddFrame(*out);
-    valid = little.Matches(*out, kChecksumInFrame) ||
-            big.Matches(*out, kChecksumInFrame);
+    if (!little.Matches(*out, kFrameChecksumOffset)) big.AddFrame(*out);
+    valid = little.Matches(*out, kFrameChecksumOffset) ||
+            big.Matches(*out, kFrameChecksumOffset);
   }
   if (!valid) {
     return absl::DataLossError(absl::StrCat(

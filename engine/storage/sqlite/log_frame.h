@@ -25,12 +25,12 @@ namespace wringer::storage::sqlite {
 inline constexpr std::size_t kLogHeaderBytes = 32;
 inline constexpr std::size_t kFrameHeaderBytes = 24;
 inline constexpr std::size_t kLogSaltBytes = 8;
-inline constexpr std::size_t kSaltInHeader = 16;
-inline constexpr std::size_t kSaltInFrame = 8;
-inline constexpr std::size_t kChecksumInHeader = 24;
-inline constexpr std::size_t kChecksumInFrame = 16;
+inline constexpr std::size_t kHeaderSaltOffset = 16;
+inline constexpr std::size_t kFrameSaltOffset = 8;
+inline constexpr std::size_t kHeaderChecksumOffset = 24;
+inline constexpr std::size_t kFrameChecksumOffset = 16;
 
-std::uint32_t BigEndian(Slice bytes, std::size_t at);
+std::uint32_t LoadBigEndian32(Slice bytes, std::size_t at);
 
 // The running checksum of a log.
 class LogChecksum {
@@ -41,24 +41,24 @@ class LogChecksum {
   // Starts from the checksum in the 8 bytes `stored`.
   LogChecksum(bool big_endian, Slice stored)
       : big_endian_(big_endian),
-        first_(BigEndian(stored, 0)),
-        second_(BigEndian(stored, 4)) {}
+        first_sum_(LoadBigEndian32(stored, 0)),
+        second_sum_(LoadBigEndian32(stored, 4)) {}
   void Add(Slice bytes);
   void AddFrame(Slice frame) {
     Add(frame.substr(0, 8));
     Add(frame.substr(kFrameHeaderBytes));
   }
   bool Matches(Slice bytes, std::size_t at) const {
-    return BigEndian(bytes, at) == first_ &&
-           BigEndian(bytes, at + 4) == second_;
+    return LoadBigEndian32(bytes, at) == first_sum_ &&
+           LoadBigEndian32(bytes, at + 4) == second_sum_;
   }
 
  private:
-  std::uint32_t Word(Slice bytes, std::size_t at) const;
+  std::uint32_t LoadWord(Slice bytes, std::size_t at) const;
 
   bool big_endian_;
-  std::uint32_t first_ = 0;
-  std::uint32_t second_ = 0;
+  std::uint32_t first_sum_ = 0;
+  std::uint32_t second_sum_ = 0;
 };
 
 // True if a read of `n` bytes at `offset` is exactly the page of one frame.

@@ -44,19 +44,20 @@ absl::Status CheckLog(env::File* log, const std::string& path,
   if (bytes.size() < kLogHeaderBytes) {
     return sealed > 0 ? CorruptionError(path, 0) : absl::OkStatus();
   }
-  const std::uint32_t magic = BigEndian(bytes, 0);
+  const std::uint32_t magic = LoadBigEndian32(bytes, 0);
   LogChecksum checksum((magic & 1) != 0);
-  checksum.Add(Slice(bytes).substr(0, kChecksumInHeader));
-  if ((magic & ~1u) != kMagic || !checksum.Matches(bytes, kChecksumInHeader)) {
+  checksum.Add(Slice(bytes).substr(0, kHeaderChecksumOffset));
+  if ((magic & ~1u) != kMagic ||
+      !checksum.Matches(bytes, kHeaderChecksumOffset)) {
     return sealed > 0 ? CorruptionError(path, 0) : absl::OkStatus();
   }
   // An unsealed header may differ from read to read: after a failed sync, the
   // page cache has the new header and the disk has the old one.
-  if (sealed == 0) *salt = bytes.substr(kSaltInHeader, kLogSaltBytes);
-  if (Slice(bytes).substr(kSaltInHeader, kLogSaltBytes) != *salt) {
+  if (sealed == 0) *salt = bytes.substr(kHeaderSaltOffset, kLogSaltBytes);
+  if (Slice(bytes).substr(kHeaderSaltOffset, kLogSaltBytes) != *salt) {
     return CorruptionError(path, 0);
   }
-  const std::uint64_t frame = kFrameHeaderBytes + BigEndian(bytes, 8);
+  const std::uint64_t frame = kFrameHeaderBytes + LoadBigEndian32(bytes, 8);
   if (sealed == 0) rest->Add(0, bytes);
   for (std::uint64_t at = kLogHeaderBytes;; at += frame) {
     const bool is_sealed = at + frame <= sealed;
@@ -64,8 +65,8 @@ absl::Status CheckLog(env::File* log, const std::string& path,
     bool valid = bytes.size() == frame;
     if (valid) {
       checksum.AddFrame(bytes);
-      valid = checksum.Matches(bytes, kChecksumInFrame) &&
-              Slice(bytes).substr(kSaltInFrame, kLogSaltBytes) == *salt;
+      valid = checksum.Matches(bytes, kFrameChecksumOffset) &&
+              Slice(bytes).substr(kFrameSaltOffset, kLogSaltBytes) == *salt;
     }
     if (!valid) return is_sealed ? CorruptionError(path, at) : absl::OkStatus();
     if (!is_sealed) rest->Add(at, bytes);
@@ -92,7 +93,7 @@ absl::Status LogSeal::Load() {
     return absl::OkStatus();
   }
   salt_ = std::string(salt);
-  sealed_ = end_ = length;
+  sealed_length_ = written_end_ = length;
   return absl::OkStatus();
 }
 
@@ -100,26 +101,27 @@ absl::Status LogSeal::Check() {
   WR_RETURN_IF_ERROR(Load());
   const auto log = files_->Open(log_path_, {});
   if (absl::IsNotFound(log.status())) {
-    return sealed_ == 0 ? absl::OkStatus() : CorruptionError(log_path_, 0);
+    return sealed_length_ == 0 ? absl::OkStatus()
+                               : CorruptionError(log_path_, 0);
   }
   WR_RETURN_IF_ERROR(log.status());
-  if (sealed_ == 0) {
+  if (sealed_length_ == 0) {
     // SQLite may continue this log, and then the next seal needs its salt.
     std::string header;
     const absl::Status read = (*log)->ReadAt(0, kLogHeaderBytes, &header);
     if (!read.ok() || header.size() < kLogHeaderBytes) return absl::OkStatus();
-    salt_ = header.substr(kSaltInHeader, kLogSaltBytes);
+    salt_ = header.substr(kHeaderSaltOffset, kLogSaltBytes);
   }
   UnsealedTail rest;
   absl::Status checked =
-      CheckLog(log->get(), log_path_, &salt_, sealed_, &rest);
+      CheckLog(log->get(), log_path_, &salt_, sealed_length_, &rest);
   const std::uint64_t end =
-      rest.bytes.empty() ? sealed_ : rest.offset + rest.bytes.size();
+      rest.bytes.empty() ? sealed_length_ : rest.offset + rest.bytes.size();
   // A faulty read can look like the end of the log, so read again.
   if (absl::IsDataLoss(checked) || end < (*log)->Size()) {
     (*log)->Advise(env::Advice::kDontNeed);
     rest = {};
-    checked = CheckLog(log->get(), log_path_, &salt_, sealed_, &rest);
+    checked = CheckLog(log->get(), log_path_, &salt_, sealed_length_, &rest);
   }
   WR_RETURN_IF_ERROR(checked);
   if (rest.bytes.empty()) return absl::OkStatus();
@@ -144,18 +146,18 @@ absl::Status LogSeal::Write(std::uint64_t length) {
 }
 
 absl::Status LogSeal::BeforeTruncate(std::uint64_t size) {
-  if (size >= sealed_) return absl::OkStatus();
+  if (size >= sealed_length_) return absl::OkStatus();
   WR_RETURN_IF_ERROR(Write(size));
   WR_RETURN_IF_ERROR(file_->DataSync());
-  sealed_ = size;
+  sealed_length_ = size;
   return absl::OkStatus();
 }
 
 absl::Status LogSeal::BeforeWrite(std::uint64_t offset, Slice bytes) {
   WR_RETURN_IF_ERROR(BeforeTruncate(offset));
-  end_ = offset + bytes.size();
+  written_end_ = offset + bytes.size();
   if (offset == 0 && bytes.size() >= kLogHeaderBytes) {
-    salt_ = std::string(bytes.substr(kSaltInHeader, kLogSaltBytes));
+    salt_ = std::string(bytes.substr(kHeaderSaltOffset, kLogSaltBytes));
   }
   return absl::OkStatus();
 }
@@ -168,14 +170,14 @@ absl::Status LogSeal::SyncIfDue() {
 }
 
 absl::Status LogSeal::Sync(absl::FunctionRef<absl::Status()> sync) {
-  std::uint64_t end = end_;
+  std::uint64_t end = written_end_;
   // Do not seal a partly filled sector: the next write to it may destroy it.
   const env::DeviceInfo device = files_->Device();
   if (!device.power_safe_overwrite) end -= end % device.physical_sector;
   const absl::Status synced = sync();
   sync_failed_ |= !synced.ok();
-  if (sync_failed_ || end <= sealed_) return synced;
-  sealed_ = end;
+  if (sync_failed_ || end <= sealed_length_) return synced;
+  sealed_length_ = end;
   // Errors can be ignored: the older seal stays, and it only covers less.
   if (Write(end).ok()) SyncIfDue().IgnoreError();
   return synced;

@@ -49,7 +49,7 @@ class LogSeal {
   absl::Status BeforeWrite(std::uint64_t offset, Slice bytes);
   // Call if a write to the log failed. The log may then end with half a frame,
   // which the next sync must not seal. Does not yield.
-  void OnWriteFailed() { end_ = sealed_; }
+  void OnWriteFailed() { written_end_ = sealed_length_; }
   // Call before the log is truncated to `size`, or removed (`size` is 0).
   absl::Status BeforeTruncate(std::uint64_t size);
   // The salt of the log's present header. Does not yield.
@@ -68,9 +68,9 @@ class LogSeal {
   const std::string log_path_;
   std::unique_ptr<env::File> file_;
   std::string salt_;
-  std::uint64_t end_ = 0;     // end offset of the last write
-  std::uint64_t sealed_ = 0;  // upper bound of the length in the seal
-  Nanos synced_at_ = 0;       // time of the last sync of a seal
+  std::uint64_t written_end_ = 0;    // end offset of the last write
+  std::uint64_t sealed_length_ = 0;  // upper bound of the length in the seal
+  Nanos synced_at_ = 0;              // time of the last sync of a seal
   // After a failed sync, a later sync may succeed without having written the
   // data. So no more seals are written.
   bool sync_failed_ = false;

@@ -17,7 +17,7 @@ constexpr Slice kDatabaseMagic("SQLite format 3", 16);
 // The CRC start value of earlier program versions, whose checksums did not
 // include the path of the file.
 constexpr FileSeed kLegacyFileSeed{0};
-constexpr std::size_t kPageSizeInHeader = 16;  // u16, big-endian; 1: 64 KiB
+constexpr std::size_t kPageSizeOffset = 16;  // u16, big-endian; 1: 64 KiB
 
 std::string ChecksumOf(FileSeed file, std::uint64_t offset, Slice page) {
   std::string checksum;
@@ -45,12 +45,12 @@ std::string JournalChecksumOf(Slice number, Slice page) {
 FileSeed SeedOf(Slice path) { return FileSeed(Crc32c(path)); }
 
 std::size_t PageBytesOf(Slice bytes) {
-  if (bytes.size() < kSmallestPage) return 0;
-  const auto high = static_cast<std::uint8_t>(bytes[kPageSizeInHeader]);
-  const auto low = static_cast<std::uint8_t>(bytes[kPageSizeInHeader + 1]);
+  if (bytes.size() < kMinPageBytes) return 0;
+  const auto high = static_cast<std::uint8_t>(bytes[kPageSizeOffset]);
+  const auto low = static_cast<std::uint8_t>(bytes[kPageSizeOffset + 1]);
   const std::size_t size = std::size_t{high} << 8 | low;
   if (size == 1) return 65536;
-  return size >= kSmallestPage && std::has_single_bit(size) ? size : 0;
+  return size >= kMinPageBytes && std::has_single_bit(size) ? size : 0;
 }
 
 bool HasDatabaseMagic(Slice bytes) {
@@ -59,7 +59,7 @@ bool HasDatabaseMagic(Slice bytes) {
 }
 
 bool IsPage(std::uint64_t offset, Slice bytes) {
-  if (bytes.size() < kSmallestPage || !std::has_single_bit(bytes.size())) {
+  if (bytes.size() < kMinPageBytes || !std::has_single_bit(bytes.size())) {
     return false;
   }
   return offset > 0 || PageBytesOf(bytes) == bytes.size();
@@ -86,7 +86,7 @@ absl::Status CheckPage(FileSeed file, std::uint64_t offset, Slice bytes) {
 // 4-byte number, the page, and a 4-byte checksum. So only pages and checksums
 // begin at offset % 8 == 4, and the size tells them apart.
 bool IsPageOfJournal(std::uint64_t offset, std::size_t bytes) {
-  return offset % 8 == 4 && bytes >= kSmallestPage &&
+  return offset % 8 == 4 && bytes >= kMinPageBytes &&
          std::has_single_bit(bytes);
 }
 

@@ -22,7 +22,7 @@
 namespace wringer::storage::sqlite {
 
 inline constexpr int kPageChecksumBytes = 8;
-inline constexpr std::size_t kSmallestPage = 512;
+inline constexpr std::size_t kMinPageBytes = 512;
 
 // Hash of a database's path; the initial value of its page checksums.
 using FileSeed = StrongInt<struct FileSeedTag, std::uint32_t>;

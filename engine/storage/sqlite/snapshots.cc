@@ -19,22 +19,22 @@ SnapshotPool::SnapshotPool(const Options& options, std::string path, Vfs* vfs,
       path_(std::move(path)),
       vfs_(vfs),
       env_(env),
-      released_(std::make_shared<Snapshot::Released>()) {}
+      released_readers_(std::make_shared<Snapshot::ReleasedReaders>()) {}
 
-std::shared_ptr<Snapshot> SnapshotPool::At(SequenceNumber seq) {
+std::shared_ptr<Snapshot> SnapshotPool::SnapshotAt(SequenceNumber seq) {
   std::shared_ptr<Snapshot> snapshot = newest_.lock();
   if (snapshot != nullptr && snapshot->sequence == seq) return snapshot;
-  snapshot = std::make_shared<Snapshot>(seq, released_);
+  snapshot = std::make_shared<Snapshot>(seq, released_readers_);
   newest_ = snapshot;
-  waiting_.push_back(snapshot);
+  unpinned_snapshots_.push_back(snapshot);
   return snapshot;
 }
 
 std::shared_ptr<Snapshot> SnapshotPool::NextToPin() {
-  while (!waiting_.empty()) {
-    std::shared_ptr<Snapshot> snapshot = waiting_.front().lock();
+  while (!unpinned_snapshots_.empty()) {
+    std::shared_ptr<Snapshot> snapshot = unpinned_snapshots_.front().lock();
     if (snapshot != nullptr && snapshot->reader == nullptr) return snapshot;
-    waiting_.pop_front();
+    unpinned_snapshots_.pop_front();
   }
   return nullptr;
 }
@@ -46,53 +46,54 @@ void SnapshotPool::FallBackTo(SequenceNumber seq) {
 
 absl::Status SnapshotPool::Pin(Snapshot* snapshot, Connection* writer) {
   WR_RETURN_IF_ERROR(Recycle());
-  if (idle_.empty()) {
+  if (idle_readers_.empty()) {
     readers_.push_back(std::make_unique<Reader>(env_->fibers));
-    idle_.push_back(readers_.back().get());
+    idle_readers_.push_back(readers_.back().get());
   }
-  Reader* const reader = idle_.back();
-  idle_.pop_back();
+  Reader* const reader = idle_readers_.back();
+  idle_readers_.pop_back();
   absl::Status pinned;
   vfs_->Run([&] { pinned = PinReader(reader, writer); });
   if (pinned.ok()) {
     snapshot->reader = reader;
   } else {
-    released_->push_back(reader);
+    released_readers_->push_back(reader);
   }
   return pinned;
 }
 
 absl::Status SnapshotPool::PinReader(Reader* reader, Connection* writer) {
-  if (copies()) {
-    reader->copy = absl::StrCat(path_, kCopySuffix, ++last_copy_);
-    WR_RETURN_IF_ERROR(writer->CopyTo(reader->copy));
+  if (copies_database()) {
+    reader->copy_path = absl::StrCat(path_, kCopySuffix, ++last_copy_number_);
+    WR_RETURN_IF_ERROR(writer->CopyTo(reader->copy_path));
   }
   if (reader->connection == nullptr) {
-    WR_ASSIGN_OR_RETURN(reader->connection,
-                        Connection::Open(vfs_, copies() ? reader->copy : path_,
-                                         options_, /*create=*/false));
+    WR_ASSIGN_OR_RETURN(
+        reader->connection,
+        Connection::Open(vfs_, copies_database() ? reader->copy_path : path_,
+                         options_, /*create=*/false));
   }
   return reader->connection->BeginRead();
 }
 
 absl::Status SnapshotPool::Recycle() {
-  while (!released_->empty()) {
-    Reader* const reader = released_->back();
-    released_->pop_back();
+  while (!released_readers_->empty()) {
+    Reader* const reader = released_readers_->back();
+    released_readers_->pop_back();
     vfs_->Run([&] {
       if (reader->connection == nullptr) return;
       reader->connection->EndRead();
-      if (!reader->copy.empty()) reader->connection.reset();
+      if (!reader->copy_path.empty()) reader->connection.reset();
     });
-    idle_.push_back(reader);
-    if (!reader->copy.empty()) WR_RETURN_IF_ERROR(RemoveCopy(reader));
+    idle_readers_.push_back(reader);
+    if (!reader->copy_path.empty()) WR_RETURN_IF_ERROR(RemoveCopy(reader));
   }
   return absl::OkStatus();
 }
 
 absl::Status SnapshotPool::RemoveCopy(Reader* reader) {
   const absl::Status removed =
-      env_->files->Remove(std::exchange(reader->copy, {}));
+      env_->files->Remove(std::exchange(reader->copy_path, {}));
   if (absl::IsNotFound(removed)) return absl::OkStatus();
   WR_RETURN_IF_ERROR(removed);
   if (++unsynced_removals_ < kRemovalsPerSync) return absl::OkStatus();

@@ -33,18 +33,18 @@ namespace wringer::storage::sqlite {
 struct Reader {
   explicit Reader(env::Fibers* fibers) : mutex(fibers) {}
   std::unique_ptr<Connection> connection;
-  std::string copy;  // path of the database copy that it reads, if any
-  env::Mutex mutex;  // held during a query
+  std::string copy_path;  // path of the database copy that it reads, if any
+  env::Mutex mutex;       // held during a query
 };
 
 class Snapshot {
  public:
-  using Released = std::vector<Reader*>;
+  using ReleasedReaders = std::vector<Reader*>;
 
-  Snapshot(SequenceNumber seq, std::shared_ptr<Released> released)
-      : sequence(seq), released_(std::move(released)) {}
+  Snapshot(SequenceNumber seq, std::shared_ptr<ReleasedReaders> released)
+      : sequence(seq), released_readers_(std::move(released)) {}
   ~Snapshot() {
-    if (reader != nullptr) released_->push_back(reader);
+    if (reader != nullptr) released_readers_->push_back(reader);
   }
   Snapshot(const Snapshot&) = delete;
   Snapshot& operator=(const Snapshot&) = delete;
@@ -53,7 +53,7 @@ class Snapshot {
   Reader* reader = nullptr;  // null until pinned
 
  private:
-  const std::shared_ptr<Released> released_;
+  const std::shared_ptr<ReleasedReaders> released_readers_;
 };
 
 class SnapshotPool {
@@ -65,10 +65,12 @@ class SnapshotPool {
                env::Env* env);
 
   // Whether Pin copies the database.
-  bool copies() const { return options_.journal_mode != JournalMode::kWal; }
+  bool copies_database() const {
+    return options_.journal_mode != JournalMode::kWal;
+  }
 
   // Returns a snapshot at `seq`, the newest sequence number. Does not yield.
-  std::shared_ptr<Snapshot> At(SequenceNumber seq);
+  std::shared_ptr<Snapshot> SnapshotAt(SequenceNumber seq);
   // The oldest snapshot that is in use and not pinned, or null.
   std::shared_ptr<Snapshot> NextToPin();
   // Call if the newest batch failed. Snapshots that include this batch are
@@ -95,11 +97,11 @@ class SnapshotPool {
   env::Env* const env_;
 
   std::weak_ptr<Snapshot> newest_;
-  std::deque<std::weak_ptr<Snapshot>> waiting_;  // oldest first
+  std::deque<std::weak_ptr<Snapshot>> unpinned_snapshots_;  // oldest first
   std::vector<std::unique_ptr<Reader>> readers_;
-  std::vector<Reader*> idle_;
-  std::shared_ptr<Snapshot::Released> released_;
-  std::uint64_t last_copy_ = 0;  // number of the last copy
+  std::vector<Reader*> idle_readers_;
+  std::shared_ptr<Snapshot::ReleasedReaders> released_readers_;
+  std::uint64_t last_copy_number_ = 0;  // number of the last copy
   int unsynced_removals_ = 0;
 };
 

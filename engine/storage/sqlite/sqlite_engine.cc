@@ -115,10 +115,10 @@ class SqliteReplacement : public Replacement {
   explicit SqliteReplacement(SqliteEngine* engine) : engine_(engine) {}
   absl::Status Add(const WriteBatch& run) override {
     keys_ += run.writes().size();
-    return engine_->Stage(run);
+    return engine_->WriteToStagingTable(run);
   }
   absl::Status Commit(SequenceNumber seq) override {
-    return engine_->SwitchTo(seq, keys_);
+    return engine_->SwitchToStagingTable(seq, keys_);
   }
 
  private:
@@ -130,7 +130,7 @@ SqliteEngine::SqliteEngine(const EngineOptions& options, env::Env* env,
                            LogBarrier barrier)
     : options_(AdjustForDevice(options, env->files->Device())),
       env_(env),
-      barrier_(std::move(barrier)),
+      log_barrier_(std::move(barrier)),
       vfs_(env),
       writer_mutex_(env->fibers),
       snapshots_(options_.sqlite, PathOf(kDatabaseName), &vfs_, env) {
@@ -159,10 +159,11 @@ absl::StatusOr<RecoveryReport> SqliteEngine::Open() {
   WR_RETURN_IF_ERROR(vfs_.CheckLogOf(PathOf(kDatabaseName)));
   WR_RETURN_IF_ERROR(Run([this] { return OpenDatabase(); }));
   WR_RETURN_IF_ERROR(env_->files->SyncDirectory(options_.directory));
-  keys_ = committed_.keys;
-  last_ = newest_ = durable_ = committed_.sequence;
+  key_count_ = committed_state_.key_count;
+  last_sequence_ = last_started_sequence_ = durable_sequence_ =
+      committed_state_.sequence;
   RecoveryReport report;
-  report.recovered = last_;
+  report.recovered_sequence = last_sequence_;
   return report;
 }
 
@@ -171,23 +172,24 @@ absl::Status SqliteEngine::OpenDatabase() {
       writer_, Connection::Open(&vfs_, PathOf(kDatabaseName), options_.sqlite,
                                 /*create=*/true));
   WR_RETURN_IF_ERROR(writer_->CreateTables());
-  WR_RETURN_IF_ERROR(writer_->LimitLog(options_.checkpoint_bytes));
+  WR_RETURN_IF_ERROR(writer_->SetLogSizeLimit(options_.checkpoint_bytes));
   // Syncs commits that a killed process had written but not synced.
   WR_RETURN_IF_ERROR(writer_->CheckpointWal());
-  WR_ASSIGN_OR_RETURN(committed_, writer_->ReadState());
+  WR_ASSIGN_OR_RETURN(committed_state_, writer_->ReadState());
   return absl::OkStatus();
 }
 
 // ---- errors ----
 
-absl::Status SqliteEngine::Latched() const {
-  if (latched_.ok()) return absl::OkStatus();
+absl::Status SqliteEngine::LatchedError() const {
+  if (latched_error_.ok()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      absl::StrCat("writes stopped after: ", latched_.message()));
+      absl::StrCat("writes stopped after: ", latched_error_.message()));
 }
 
 absl::Status SqliteEngine::LatchIfOutcomeUnknown(const absl::Status& status) {
-  if (absl::IsUnavailable(status) && latched_.ok()) latched_ = status;
+  if (absl::IsUnavailable(status) && latched_error_.ok())
+    latched_error_ = status;
   return status;
 }
 
@@ -195,8 +197,8 @@ absl::Status SqliteEngine::LatchIfOutcomeUnknown(const absl::Status& status) {
 
 absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
                                    Durability durability) {
-  WR_RETURN_IF_ERROR(Latched());
-  WR_CHECK(seq > last_);
+  WR_RETURN_IF_ERROR(LatchedError());
+  WR_CHECK(seq > last_sequence_);
   for (const Write& write : batch->writes()) {
     bytes_since_checkpoint_ += write.key.size() + write.value.size();
   }
@@ -208,13 +210,13 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
   const bool commits = options_.journal && durability != Durability::kMemory;
   std::optional<env::MutexLock> lock;
   if (commits) lock.emplace(&writer_mutex_);
-  newest_ = seq;
-  pending_.push_back({seq, std::move(*batch)});
+  last_started_sequence_ = seq;
+  pending_batches_.push_back({seq, std::move(*batch)});
   if (commits) {
     WR_RETURN_IF_ERROR(
         CommitBatch(seq, /*synced=*/durability == Durability::kDurable));
   }
-  last_ = seq;
+  last_sequence_ = seq;
   return absl::OkStatus();
 }
 
@@ -225,9 +227,9 @@ absl::Status SqliteEngine::CommitBatch(SequenceNumber seq, bool synced) {
   if (status.ok()) status = Commit(synced);
   if (status.ok()) return status;
   Rollback();
-  pending_.pop_back();
-  newest_ = last_;
-  snapshots_.FallBackTo(last_);
+  pending_batches_.pop_back();
+  last_started_sequence_ = last_sequence_;
+  snapshots_.FallBackTo(last_sequence_);
   return LatchIfOutcomeUnknown(status);
 }
 
@@ -244,19 +246,21 @@ absl::Status SqliteEngine::ExecuteUpTo(SequenceNumber seq, bool synced) {
 
 absl::Status SqliteEngine::EnsureTransaction(bool synced) {
   if (writer_->in_transaction()) return absl::OkStatus();
-  WR_CHECK(executed_ == 0);  // else we missed a rollback by SQLite
+  WR_CHECK(executed_count_ == 0);  // else we missed a rollback by SQLite
   return writer_->BeginWrite(synced);
 }
 
 absl::Status SqliteEngine::ExecutePending(SequenceNumber seq, bool synced) {
   const auto more = [&] {
-    return executed_ < pending_.size() && pending_[executed_].seq <= seq;
+    return executed_count_ < pending_batches_.size() &&
+           pending_batches_[executed_count_].seq <= seq;
   };
   if (!more()) return absl::OkStatus();
   const absl::Status status = Run([&] {
     WR_RETURN_IF_ERROR(EnsureTransaction(synced));
-    for (; more(); ++executed_) {
-      WR_RETURN_IF_ERROR(writer_->Apply(pending_[executed_].batch, &keys_));
+    for (; more(); ++executed_count_) {
+      WR_RETURN_IF_ERROR(
+          writer_->Apply(pending_batches_[executed_count_].batch, &key_count_));
     }
     return absl::OkStatus();
   });
@@ -265,10 +269,12 @@ absl::Status SqliteEngine::ExecutePending(SequenceNumber seq, bool synced) {
 }
 
 absl::Status SqliteEngine::Commit(bool synced) {
-  WR_RETURN_IF_ERROR(Latched());
-  DatabaseState state{.sequence = committed_.sequence, .keys = keys_};
-  if (executed_ > 0) state.sequence = pending_[executed_ - 1].seq;
-  if (barrier_) barrier_(state.sequence);
+  WR_RETURN_IF_ERROR(LatchedError());
+  DatabaseState state{.sequence = committed_state_.sequence,
+                      .key_count = key_count_};
+  if (executed_count_ > 0)
+    state.sequence = pending_batches_[executed_count_ - 1].seq;
+  if (log_barrier_) log_barrier_(state.sequence);
   env_->cpu->Charge(cpu::kSqlCommit);
   const absl::Status status = Run([&] {
     WR_RETURN_IF_ERROR(EnsureTransaction(synced));
@@ -278,18 +284,19 @@ absl::Status SqliteEngine::Commit(bool synced) {
     Rollback();
     return LatchIfOutcomeUnknown(status);
   }
-  pending_.erase(pending_.begin(),
-                 pending_.begin() + static_cast<std::ptrdiff_t>(executed_));
-  executed_ = 0;
-  committed_ = state;
-  if (synced) durable_ = state.sequence;
+  pending_batches_.erase(
+      pending_batches_.begin(),
+      pending_batches_.begin() + static_cast<std::ptrdiff_t>(executed_count_));
+  executed_count_ = 0;
+  committed_state_ = state;
+  if (synced) durable_sequence_ = state.sequence;
   return absl::OkStatus();
 }
 
 void SqliteEngine::Rollback() {
   vfs_.Run([this] { writer_->Rollback(); });
-  executed_ = 0;
-  keys_ = committed_.keys;
+  executed_count_ = 0;
+  key_count_ = committed_state_.key_count;
 }
 
 // ---- reads ----
@@ -314,7 +321,7 @@ absl::StatusOr<std::optional<std::string>> SqliteEngine::Get(
 absl::StatusOr<std::optional<Slice>> SqliteEngine::Find(Slice key,
                                                         std::string* buffer) {
   env::MutexLock lock(&writer_mutex_);
-  WR_RETURN_IF_ERROR(ExecuteUpTo(newest_, /*synced=*/true));
+  WR_RETURN_IF_ERROR(ExecuteUpTo(last_started_sequence_, /*synced=*/true));
   env_->cpu->Charge(cpu::kSqlLookup);
   bool found = false;
   const absl::Status read =
@@ -330,7 +337,7 @@ absl::StatusOr<std::optional<Slice>> SqliteEngine::Find(Slice key,
 }
 
 std::shared_ptr<Snapshot> SqliteEngine::SnapshotNow() {
-  return snapshots_.At(newest_);
+  return snapshots_.SnapshotAt(last_started_sequence_);
 }
 
 std::unique_ptr<ReadView> SqliteEngine::NewReadView() {
@@ -343,7 +350,7 @@ std::unique_ptr<Iterator> SqliteEngine::NewIterator(const ReadView* view) {
 }
 
 absl::Status SqliteEngine::Pin(Snapshot* snapshot) {
-  if (executed_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/false));
+  if (executed_count_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/false));
   return snapshots_.Pin(snapshot, writer_.get());
 }
 
@@ -358,11 +365,12 @@ absl::Status SqliteEngine::EnsurePinned(Snapshot* snapshot) {
 // True if the snapshot (the state of a read view) may be read through the
 // writer's connection. The writer executes later batches only after Pin has
 // given the snapshot its own connection. Until then, the writer has no newer
-// data than the snapshot. False for a snapshot after last_: its last batch may
-// still fail, and the snapshot must then show the state before that batch.
+// data than the snapshot. False for a snapshot after last_sequence_: its last
+// batch may still fail, and the snapshot must then show the state before that
+// batch.
 bool SqliteEngine::WriterCanServe(const Snapshot& snapshot) const {
-  return snapshots_.copies() && snapshot.reader == nullptr &&
-         snapshot.sequence <= last_;
+  return snapshots_.copies_database() && snapshot.reader == nullptr &&
+         snapshot.sequence <= last_sequence_;
 }
 
 absl::Status SqliteEngine::ReadFrom(
@@ -399,19 +407,19 @@ absl::Status SqliteEngine::Checkpoint() {
 }
 
 absl::Status SqliteEngine::CheckpointWal() {
-  WR_RETURN_IF_ERROR(Latched());
+  WR_RETURN_IF_ERROR(LatchedError());
   bytes_since_checkpoint_ = 0;
   written_at_checkpoint_ = vfs_.stats().bytes_written;
-  WR_RETURN_IF_ERROR(ExecuteUpTo(newest_, /*synced=*/true));
+  WR_RETURN_IF_ERROR(ExecuteUpTo(last_started_sequence_, /*synced=*/true));
   // A commit without changes writes no page, so it syncs nothing. Earlier
   // unsynced commits become durable when the log is copied back below.
-  if (executed_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/true));
+  if (executed_count_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/true));
   WR_RETURN_IF_ERROR(snapshots_.Recycle());
-  const SequenceNumber copied = committed_.sequence;
+  const SequenceNumber copied = committed_state_.sequence;
   WR_RETURN_IF_ERROR(
       LatchIfOutcomeUnknown(Run([this] { return writer_->CheckpointWal(); })));
   written_at_checkpoint_ = vfs_.stats().bytes_written;
-  durable_ = std::max(durable_, copied);
+  durable_sequence_ = std::max(durable_sequence_, copied);
   ++checkpoints_;
   WR_MARK(kStorageCheckpoint);
   return absl::OkStatus();
@@ -430,14 +438,14 @@ absl::StatusOr<VerifyResult> SqliteEngine::Verify(std::uint64_t budget) {
   while (!verified.round_done && verified.bytes < budget) {
     // A page must not be written while it is read here.
     env::MutexLock lock(&writer_mutex_);
-    WR_RETURN_IF_ERROR(Latched());
+    WR_RETURN_IF_ERROR(LatchedError());
     absl::Status status = VerifyPages(file->get(), {}, &verified);
     if (absl::IsDataLoss(status)) {
       // A wrong checksum may be harmless: an earlier CheckpointWal may have
       // failed in the middle of a page, or the page may be free. Rule out both.
       WR_RETURN_IF_ERROR(CheckpointWal());
       WR_ASSIGN_OR_RETURN(const std::set<std::uint64_t> free,
-                          ReadFreePages(file->get(), verified_page_bytes_));
+                          ReadFreePages(file->get(), verify_page_size_));
       status = VerifyPages(file->get(), free, &verified);
     }
     if (absl::IsDataLoss(status)) {
@@ -452,84 +460,88 @@ absl::Status SqliteEngine::VerifyPages(DeviceFile* file,
                                        const std::set<std::uint64_t>& free,
                                        VerifyResult* verified) {
   std::string bytes;
-  WR_RETURN_IF_ERROR(file->ReadAt(verify_at_, kVerifyChunkBytes, &bytes));
+  WR_RETURN_IF_ERROR(file->ReadAt(verify_offset_, kVerifyChunkBytes, &bytes));
   verified->bytes += bytes.size();
-  if (verify_at_ == 0) verified_page_bytes_ = PageBytesOf(bytes);
-  if (verified_page_bytes_ == 0) {
+  if (verify_offset_ == 0) verify_page_size_ = PageBytesOf(bytes);
+  if (verify_page_size_ == 0) {
     return absl::DataLossError("the database header is corrupt");
   }
-  WR_RETURN_IF_ERROR(CheckPages(SeedOf(PathOf(kDatabaseName)), verify_at_,
-                                bytes, verified_page_bytes_, free));
+  WR_RETURN_IF_ERROR(CheckPages(SeedOf(PathOf(kDatabaseName)), verify_offset_,
+                                bytes, verify_page_size_, free));
   verified->round_done = bytes.size() < kVerifyChunkBytes;
-  verify_at_ = verified->round_done ? 0 : verify_at_ + bytes.size();
+  verify_offset_ = verified->round_done ? 0 : verify_offset_ + bytes.size();
   return absl::OkStatus();
 }
 
 // ---- replacements ----
 
 std::unique_ptr<Replacement> SqliteEngine::Replace() {
-  stage_ready_ = false;  // an earlier replacement may have left rows
+  staging_table_ready_ = false;  // an earlier replacement may have left rows
   return std::make_unique<SqliteReplacement>(this);
 }
 
-// Opens a write transaction that contains no batch of `pending_`.
-absl::Status SqliteEngine::PrepareStage() {
-  WR_RETURN_IF_ERROR(Latched());
-  if (executed_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/false));
+// Opens a write transaction that contains no batch of `pending_batches_`.
+absl::Status SqliteEngine::PrepareStagingTable() {
+  WR_RETURN_IF_ERROR(LatchedError());
+  if (executed_count_ > 0) WR_RETURN_IF_ERROR(Commit(/*synced=*/false));
   return Run([this] {
     WR_RETURN_IF_ERROR(writer_->BeginWrite(/*synced=*/true));
-    return stage_ready_ ? absl::OkStatus() : writer_->ClearStage();
+    return staging_table_ready_ ? absl::OkStatus()
+                                : writer_->ClearStagingTable();
   });
 }
 
-absl::Status SqliteEngine::Stage(const WriteBatch& run) {
+absl::Status SqliteEngine::WriteToStagingTable(const WriteBatch& run) {
   env_->cpu->Charge(cpu::kSqlWrite * static_cast<Nanos>(run.writes().size()));
   env::MutexLock lock(&writer_mutex_);
-  absl::Status status = PrepareStage();
-  if (status.ok()) status = Run([&] { return writer_->Stage(run); });
-  if (status.ok()) status = Run([&] { return writer_->End(); });
+  absl::Status status = PrepareStagingTable();
+  if (status.ok())
+    status = Run([&] { return writer_->WriteToStagingTable(run); });
+  if (status.ok()) status = Run([&] { return writer_->CommitTransaction(); });
   if (!status.ok()) Rollback();
-  stage_ready_ = stage_ready_ || status.ok();
+  staging_table_ready_ = staging_table_ready_ || status.ok();
   return LatchIfOutcomeUnknown(status);
 }
 
-absl::Status SqliteEngine::SwitchTo(SequenceNumber seq, std::uint64_t keys) {
+absl::Status SqliteEngine::SwitchToStagingTable(SequenceNumber seq,
+                                                std::uint64_t keys) {
   env::MutexLock lock(&writer_mutex_);
   // First give each read view a connection that keeps the old contents (Pin).
   while (const std::shared_ptr<Snapshot> next = snapshots_.NextToPin()) {
     WR_RETURN_IF_ERROR(ExecuteUpTo(next->sequence, /*synced=*/false));
     WR_RETURN_IF_ERROR(Pin(next.get()));
   }
-  if (executed_ > 0) Rollback();  // these batches are about to be replaced
-  const DatabaseState state{.sequence = seq, .keys = keys};
+  if (executed_count_ > 0)
+    Rollback();  // these batches are about to be replaced
+  const DatabaseState state{.sequence = seq, .key_count = keys};
   // A view that is made during the commit can read only after the commit. So it
   // must get the new sequence number.
   snapshots_.ForgetNewest();
-  const SequenceNumber before = std::exchange(newest_, seq);
-  absl::Status status = PrepareStage();
+  const SequenceNumber before = std::exchange(last_started_sequence_, seq);
+  absl::Status status = PrepareStagingTable();
   if (status.ok()) {
     status = Run([&] {
-      WR_RETURN_IF_ERROR(writer_->SwitchToStage());
+      WR_RETURN_IF_ERROR(writer_->SwitchToStagingTable());
       return writer_->Commit(state);
     });
   }
   if (!status.ok()) {
     Rollback();
-    newest_ = before;
+    last_started_sequence_ = before;
     snapshots_.FallBackTo(before);
     return LatchIfOutcomeUnknown(status);
   }
-  pending_.clear();
-  committed_ = state;
-  keys_ = keys;
-  last_ = durable_ = seq;
-  stage_ready_ = false;
+  pending_batches_.clear();
+  committed_state_ = state;
+  key_count_ = keys;
+  last_sequence_ = durable_sequence_ = seq;
+  staging_table_ready_ = false;
   return absl::OkStatus();
 }
 
 EngineStats SqliteEngine::stats() const {
   EngineStats stats;
-  stats.keys = keys_;
+  stats.keys = key_count_;
   stats.bytes_written = vfs_.stats().bytes_written;
   stats.syncs = vfs_.stats().syncs;
   stats.checkpoints = checkpoints_;

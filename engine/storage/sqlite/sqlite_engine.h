@@ -6,12 +6,12 @@
 // but Apply with kMemory should be fast. So a batch is kept in memory until its
 // transaction is committed:
 //
-//   Apply -> pending_ --(first read, or commit)--> open transaction
+//   Apply -> pending_batches_ --(first read, or commit)--> open transaction
 //         --(durable batch, checkpoint, read view)--> committed
 //
 // So a batch applied with kMemory costs nothing until it is read. If SQLite
 // rolls a transaction back (disk full, or a read failed), its batches are
-// executed again from pending_.
+// executed again from pending_batches_.
 //
 // A read view is a read transaction on its own connection, and SQLite can begin
 // one only on committed state. So NewReadView only records the last pending
@@ -30,15 +30,17 @@
 // (see DetectsLostWrites).
 //
 // Invariants:
-//   1. pending_[0, executed_) is in the writer's open transaction. The rest of
-//      pending_ is only in memory. Committed batches are not in pending_.
+//   1. pending_batches_[0, executed_count_) is in the writer's open
+//   transaction. The rest of
+//      pending_batches_ is only in memory. Committed batches are not in
+//      pending_batches_.
 //   2. The SQL table `state` holds the sequence number of the last batch
 //      committed.
 //   3. A batch is committed only after the replicated log is durable up to that
 //      batch (LogBarrier).
 //   4. Destroying a read view or an iterator does not call SQLite. The engine's
-//      destructor calls Vfs::Fence before the connections are closed, so that
-//      no file changes, as if the process had died.
+//      destructor calls Vfs::FailAllIo before the connections are closed, so
+//      that no file changes, as if the process had died.
 #ifndef WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 #define WR_ENGINE_STORAGE_SQLITE_SQLITE_ENGINE_H_
 
@@ -83,8 +85,8 @@ class SqliteEngine final : public StorageEngine {
   std::unique_ptr<ReadView> NewReadView() override;
   std::unique_ptr<Iterator> NewIterator(const ReadView* view) override;
   absl::Status Checkpoint() override;
-  SequenceNumber durable_sequence() const override { return durable_; }
-  SequenceNumber last_sequence() const override { return last_; }
+  SequenceNumber durable_sequence() const override { return durable_sequence_; }
+  SequenceNumber last_sequence() const override { return last_sequence_; }
   std::unique_ptr<Replacement> Replace() override;
   bool HasWork() const override;
   absl::Status Work() override { return Checkpoint(); }
@@ -95,7 +97,7 @@ class SqliteEngine final : public StorageEngine {
   friend class SqliteReplacement;
   friend class SnapshotIterator;
 
-  struct Pending {
+  struct PendingBatch {
     SequenceNumber seq;
     WriteBatch batch;
   };
@@ -103,9 +105,9 @@ class SqliteEngine final : public StorageEngine {
   // Runs `sql` inside Vfs::Run, where SQLite may wait for file I/O.
   absl::Status Run(absl::FunctionRef<absl::Status()> sql);
   absl::Status OpenDatabase();  // inside Vfs::Run
-  absl::Status Latched() const;
+  absl::Status LatchedError() const;
   // Returns `status`. If the outcome of the write is unknown, also stops all
-  // later writes (latched_).
+  // later writes (latched_error_).
   absl::Status LatchIfOutcomeUnknown(const absl::Status& status);
 
   // ---- transactions. REQUIRES: writer_mutex_ is held ----
@@ -137,36 +139,37 @@ class SqliteEngine final : public StorageEngine {
                         absl::FunctionRef<absl::Status(Connection*)> read);
 
   // ---- replacements ----
-  absl::Status Stage(const WriteBatch& run);
-  absl::Status PrepareStage();
-  absl::Status SwitchTo(SequenceNumber seq, std::uint64_t keys);
+  absl::Status WriteToStagingTable(const WriteBatch& run);
+  absl::Status PrepareStagingTable();
+  absl::Status SwitchToStagingTable(SequenceNumber seq, std::uint64_t keys);
 
   std::string PathOf(Slice name) const;
 
   const EngineOptions options_;
   env::Env* const env_;
-  const LogBarrier barrier_;
+  const LogBarrier log_barrier_;
   Vfs vfs_;
   std::unique_ptr<Connection> writer_;
   env::Mutex writer_mutex_;
   SnapshotPool snapshots_;
 
-  std::deque<Pending> pending_;
-  std::size_t executed_ = 0;
-  DatabaseState committed_;
-  std::uint64_t keys_ = 0;  // including the executed batches
-  SequenceNumber last_;     // the last batch applied
-  SequenceNumber newest_;   // the last batch applied or being applied
-  SequenceNumber durable_;
-  absl::Status latched_;
+  std::deque<PendingBatch> pending_batches_;
+  std::size_t executed_count_ = 0;
+  DatabaseState committed_state_;
+  std::uint64_t key_count_ = 0;   // including the executed batches
+  SequenceNumber last_sequence_;  // the last batch applied
+  // The last batch applied or being applied.
+  SequenceNumber last_started_sequence_;
+  SequenceNumber durable_sequence_;
+  absl::Status latched_error_;
 
   // True if the SQL table `staged` has only rows of the current Replacement.
-  bool stage_ready_ = false;
+  bool staging_table_ready_ = false;
   std::uint64_t bytes_since_checkpoint_ = 0;
   std::uint64_t written_at_checkpoint_ = 0;  // VFS total at the last checkpoint
   std::uint64_t checkpoints_ = 0;
-  std::uint64_t verify_at_ = 0;  // where the next Verify begins
-  std::size_t verified_page_bytes_ = 0;
+  std::uint64_t verify_offset_ = 0;  // where the next Verify begins
+  std::size_t verify_page_size_ = 0;
 };
 
 }  // namespace wringer::storage::sqlite

@@ -53,7 +53,8 @@ class VfsFile {
       locks_ = std::make_unique<LockHolder>(vfs->LocksOf(path));
     }
     if ((flags & SQLITE_OPEN_WAL) != 0) seal_ = vfs->SealOf(path);
-    seals_journal_ = vfs->checksums_ && (flags & SQLITE_OPEN_MAIN_JOURNAL) != 0;
+    seals_journal_ =
+        vfs->use_checksums_ && (flags & SQLITE_OPEN_MAIN_JOURNAL) != 0;
   }
 
   int Read(void* to, int n, sqlite3_int64 offset);
@@ -66,7 +67,9 @@ class VfsFile {
   // Like ReadChecked, for the beginning of a page that is not the first.
   absl::Status ReadWithinPage(std::uint64_t offset, std::size_t n);
   // True if this file is a database whose pages have checksums.
-  bool HasChecksums() const { return vfs_->checksums_ && locks_ != nullptr; }
+  bool HasChecksums() const {
+    return vfs_->use_checksums_ && locks_ != nullptr;
+  }
   sqlite3_int64 Size() const {
     return static_cast<sqlite3_int64>(file_->Size());
   }
@@ -113,11 +116,11 @@ int VfsFile::Read(void* to, int n, sqlite3_int64 offset) {
 }
 
 absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
-  if (vfs_->checksums_ && seal_ != nullptr && IsPageOfLog(offset, n)) {
+  if (vfs_->use_checksums_ && seal_ != nullptr && IsPageOfLog(offset, n)) {
     return ReadPageOfLog(file_.get(), seal_->salt(), offset, n, &buffer_);
   }
   // Since 3.45, SQLite reads only the used part of an overflow page.
-  if (HasChecksums() && offset > 0 && offset % kSmallestPage == 0 &&
+  if (HasChecksums() && offset > 0 && offset % kMinPageBytes == 0 &&
       sqlite3_libversion_number() >= 3'045'000) {
     return ReadWithinPage(offset, n);
   }
@@ -139,7 +142,7 @@ absl::Status VfsFile::ReadChecked(std::uint64_t offset, std::size_t n) {
 absl::Status VfsFile::ReadWithinPage(std::uint64_t offset, std::size_t n) {
   std::size_t page_bytes = page_bytes_;
   if (page_bytes == 0) {
-    WR_RETURN_IF_ERROR(file_->ReadAt(0, kSmallestPage, &buffer_));
+    WR_RETURN_IF_ERROR(file_->ReadAt(0, kMinPageBytes, &buffer_));
     page_bytes = std::max(PageBytesOf(buffer_), n);
   }
   WR_RETURN_IF_ERROR(file_->ReadAt(offset, page_bytes, &buffer_));
@@ -272,7 +275,7 @@ int ShmUnmap(sqlite3_file* file, int) {
   return SQLITE_OK;
 }
 
-constexpr sqlite3_io_methods kFileCalls = {
+constexpr sqlite3_io_methods kIoMethods = {
     .iVersion = 2,  // with shared memory, without mapped files
     .xClose = Close,
     .xRead = Read,
@@ -304,8 +307,9 @@ struct VfsCalls {
     Vfs* const vfs = Of(self);
     file->pMethods = nullptr;  // nothing to close yet
     const std::string path =
-        name != nullptr ? std::string(name)
-                        : absl::StrCat("/temporary-", vfs->temporary_files_++);
+        name != nullptr
+            ? std::string(name)
+            : absl::StrCat("/temporary-", vfs->temporary_file_count_++);
     env::OpenOptions options;
     options.create = (flags & SQLITE_OPEN_CREATE) != 0;
     options.exclusive = (flags & SQLITE_OPEN_EXCLUSIVE) != 0;
@@ -319,7 +323,7 @@ struct VfsCalls {
       return vfs->env_->files->Remove(path);
     });
     if (!status.ok()) return SQLITE_CANTOPEN;
-    file->pMethods = &kFileCalls;
+    file->pMethods = &kIoMethods;
     reinterpret_cast<VfsFile::Handle*>(file)->file =
         new VfsFile(vfs, path, flags, std::move(opened));
     if (out_flags != nullptr) *out_flags = flags;
@@ -370,8 +374,8 @@ struct VfsCalls {
 
   static int Randomness(sqlite3_vfs* self, int n, char* out) {
     Vfs* const vfs = Of(self);
-    RandomStream random(vfs->env_->entropy, Purpose("sqlite.randomness"),
-                        vfs->seeds_++);
+    RandomStream random(vfs->env_->entropy, PurposeId("sqlite.randomness"),
+                        vfs->seed_counter_++);
     for (int i = 0; i < n; ++i) out[i] = static_cast<char>(random.Below(256));
     return n;
   }
@@ -400,26 +404,26 @@ struct VfsCalls {
 // ---- Vfs ----
 
 Vfs::Vfs(env::Env* env, bool checksums)
-    : env_(env), checksums_(checksums), name_(UniqueVfsName()) {
-  registered_.iVersion = 2;
-  registered_.szOsFile = sizeof(VfsFile::Handle);
-  registered_.mxPathname = 512;
-  registered_.zName = name_.c_str();
-  registered_.pAppData = this;
-  registered_.xOpen = VfsCalls::Open;
-  registered_.xDelete = VfsCalls::Delete;
-  registered_.xAccess = VfsCalls::Access;
-  registered_.xFullPathname = VfsCalls::FullPathname;
-  registered_.xRandomness = VfsCalls::Randomness;
-  registered_.xSleep = VfsCalls::Sleep;
-  registered_.xGetLastError = VfsCalls::GetLastError;
-  registered_.xCurrentTimeInt64 = VfsCalls::CurrentTime;
-  WR_CHECK(sqlite3_vfs_register(&registered_, /*makeDflt=*/0) == SQLITE_OK);
+    : env_(env), use_checksums_(checksums), name_(UniqueVfsName()) {
+  sqlite_vfs_.iVersion = 2;
+  sqlite_vfs_.szOsFile = sizeof(VfsFile::Handle);
+  sqlite_vfs_.mxPathname = 512;
+  sqlite_vfs_.zName = name_.c_str();
+  sqlite_vfs_.pAppData = this;
+  sqlite_vfs_.xOpen = VfsCalls::Open;
+  sqlite_vfs_.xDelete = VfsCalls::Delete;
+  sqlite_vfs_.xAccess = VfsCalls::Access;
+  sqlite_vfs_.xFullPathname = VfsCalls::FullPathname;
+  sqlite_vfs_.xRandomness = VfsCalls::Randomness;
+  sqlite_vfs_.xSleep = VfsCalls::Sleep;
+  sqlite_vfs_.xGetLastError = VfsCalls::GetLastError;
+  sqlite_vfs_.xCurrentTimeInt64 = VfsCalls::CurrentTime;
+  WR_CHECK(sqlite3_vfs_register(&sqlite_vfs_, /*makeDflt=*/0) == SQLITE_OK);
 }
 
 Vfs::~Vfs() {
-  for (const auto& [path, locks] : locks_) WR_CHECK(locks->files == 0);
-  WR_CHECK(sqlite3_vfs_unregister(&registered_) == SQLITE_OK);
+  for (const auto& [path, locks] : locks_) WR_CHECK(locks->open_handles == 0);
+  WR_CHECK(sqlite3_vfs_unregister(&sqlite_vfs_) == SQLITE_OK);
 }
 
 DatabaseLocks* Vfs::LocksOf(const std::string& path) {
@@ -459,7 +463,7 @@ absl::Status Vfs::RunOnCallerStack(absl::FunctionRef<absl::Status()> work) {
 
 void Vfs::Reseed() {
   const std::uint64_t key =
-      RandomKey(env_->entropy, Purpose("sqlite.random"), seeds_++, 0);
+      RandomKey(env_->entropy, PurposeId("sqlite.random"), seed_counter_++, 0);
   // Avoid seed 0, which makes SQLite use the operating system's entropy.
   const int seed = static_cast<int>(key | 1);
   sqlite3_test_control(SQLITE_TESTCTRL_PRNG_SEED, seed, nullptr);

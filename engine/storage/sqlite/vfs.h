@@ -94,16 +94,16 @@ class Vfs {
   LogSeal* SealOf(const std::string& log);
 
   env::Env* const env_;
-  const bool checksums_;
+  const bool use_checksums_;
   bool appends_journals_ = false;
   const std::string name_;
-  sqlite3_vfs registered_{};
+  sqlite3_vfs sqlite_vfs_{};
   SeparateStack stack_;
   StringMap<std::unique_ptr<DatabaseLocks>> locks_;
   StringMap<std::unique_ptr<LogSeal>> seals_;
   absl::Status error_;
-  std::uint64_t seeds_ = 0;
-  std::uint64_t temporary_files_ = 0;
+  std::uint64_t seed_counter_ = 0;
+  std::uint64_t temporary_file_count_ = 0;
   VfsStats stats_;
 };
 

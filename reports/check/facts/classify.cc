@@ -21,7 +21,8 @@ OpIndex LaterObserver(const HistoryIndex& index, OpIndex reader, Tag tag) {
   for (const OpIndex i : index.OpsOnKey(late.key)) {
     const Operation& op = history.op(i);
     if (i == reader || op.return_seq < late.return_seq) continue;
-    if (op.Observes() && op.tag_known && op.observed_tag == tag) return i;
+    if (op.ObservesVersion() && op.tag_known && op.observed_tag == tag)
+      return i;
     const bool cas = op.kind == OpKind::kCas && op.WriteAcknowledged();
     if (cas && op.expected_tag == tag) return i;
   }
@@ -61,8 +62,8 @@ std::string ConcurrentLeadersText(const History& history, std::int64_t ns) {
   return leaders >= 2 ? text : "";
 }
 
-bool SplitBrain(const History& history, const Operation& reader,
-                const Operation& victim, std::string* leaders) {
+bool IsSplitBrain(const History& history, const Operation& reader,
+                  const Operation& victim, std::string* leaders) {
   if (reader.node == 0 || reader.node == victim.node) return false;
   // A replaced leader may have answered the read or accepted the write. So look
   // for two leaders at the times of both operations.
@@ -74,12 +75,13 @@ bool SplitBrain(const History& history, const Operation& reader,
   // The loop above finds only one leader if the newer leader was down at the
   // three moments. So also compare the terms: a reader's lower term shows that
   // its leader was replaced.
-  const bool deposed = reader.place.present() && victim.place.present() &&
-                       reader.place.term < victim.place.term;
+  const bool deposed = reader.log_position.present() &&
+                       victim.log_position.present() &&
+                       reader.log_position.term < victim.log_position.term;
   if (!deposed) return false;
   *leaders = absl::StrCat(
-      history.name(reader.node), " (term ", reader.place.term, ") and ",
-      history.name(victim.node), " (term ", victim.place.term, ")");
+      history.name(reader.node), " (term ", reader.log_position.term, ") and ",
+      history.name(victim.node), " (term ", victim.log_position.term, ")");
   return true;
 }
 
@@ -103,7 +105,7 @@ NameId NodeRetainingWrite(const HistoryIndex& index, const Operation& read,
   std::map<NameId, const Operation*> last_reads;
   for (const OpIndex i : index.OpsOnKey(read.key)) {
     const Operation& op = history.op(i);
-    if (!op.Observes() || !op.tag_known || op.node == 0) continue;
+    if (!op.ObservesVersion() || !op.tag_known || op.node == 0) continue;
     const Operation*& last = last_reads[op.node];
     if (last == nullptr || last->return_seq < op.return_seq) last = &op;
   }
@@ -151,7 +153,7 @@ bool WriterLooksIntact(const HistoryIndex& index, const Operation& write,
   }
   for (const OpIndex i : index.OpsOnKey(write.key)) {
     const Operation& op = history.op(i);
-    if (op.node != write.node || !op.Observes() ||
+    if (op.node != write.node || !op.ObservesVersion() ||
         op.call_seq < write.return_seq) {
       continue;
     }
@@ -207,7 +209,8 @@ std::optional<StaleReplica> FindStaleReplica(const HistoryIndex& index,
   const Operation& write = history.op(victim);
   if (history.final_state().recorded) return {};
   // A write that was replaced can only be lost together with its successor.
-  if (const OpIndex next = LastSuccessor(index, write, read); next != kNoOp) {
+  if (const OpIndex next = LastWriteBetween(index, write, read);
+      next != kNoOp) {
     const Tag tag = history.op(next).op_id;
     std::optional<StaleReplica> stale =
         LaterObserver(index, reader, tag) != kNoOp
@@ -269,8 +272,8 @@ bool IsWeakRead(const Operation& op) {
   return op.kind == OpKind::kGet && IsWeakLevel(op.read_delivered);
 }
 
-OpIndex LastSuccessor(const HistoryIndex& index, const Operation& write,
-                      const Operation& read) {
+OpIndex LastWriteBetween(const HistoryIndex& index, const Operation& write,
+                         const Operation& read) {
   OpIndex last = kNoOp;
   std::uint64_t after = write.return_seq;
   for (const OpIndex i : index.OpsOnKey(read.key)) {
@@ -291,7 +294,7 @@ Classification Classify(const HistoryIndex& index, OpIndex reader,
   const Operation& write = history.op(victim);
   const std::string version = VersionText(write.op_id);
   std::string leaders;
-  if (SplitBrain(history, late, write, &leaders)) {
+  if (IsSplitBrain(history, late, write, &leaders)) {
     return {
         "split-brain",
         absl::StrCat("Two nodes were leader at the same time: ", leaders, ".")};
@@ -356,7 +359,7 @@ bool IsAuthoritativeRead(const History& history, OpIndex reader,
     return false;
   }
   std::string leaders;
-  return !SplitBrain(history, late, history.op(victim), &leaders);
+  return !IsSplitBrain(history, late, history.op(victim), &leaders);
 }
 
 }  // namespace wringer::reports

@@ -24,8 +24,8 @@ Classification Classify(const HistoryIndex& index, OpIndex reader,
 
 // The last acknowledged write that came wholly between `write` and `read`;
 // kNoOp if there is none.
-OpIndex LastSuccessor(const HistoryIndex& index, const Operation& write,
-                      const Operation& read);
+OpIndex LastWriteBetween(const HistoryIndex& index, const Operation& write,
+                         const Operation& read);
 
 // True if the read shows the state of the whole database, not of a lagging
 // replica. That requires that the read was not answered at a weak level (see

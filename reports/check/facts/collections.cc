@@ -108,12 +108,12 @@ class SetModel {
     }
     // A lost element also makes reads stale, so losses come first.
     for (auto read = reads.rbegin(); read != reads.rend(); ++read) {
-      if (calls_[*read].final) FindLost(*read);
+      if (calls_[*read].is_final) FindLost(*read);
     }
     for (const CallIndex read : reads) FindStale(read);
     for (const Element& element : elements_.all()) {
       if (element.evidence == kNoCall) continue;
-      facts_.present.push_back(
+      facts_.present_elements.push_back(
           {elements_.AddOf(element), element.evidence, element.last_absent});
     }
     return std::move(facts_);
@@ -143,8 +143,8 @@ class SetModel {
     for (Element* const element : AbsentFrom(read)) {
       const CollectionCall& add = calls_[elements_.AddOf(*element)];
       const bool due = options_.converged
-                           ? !add.final && (add.ok() ? add.ret : add.call) <
-                                               calls_[read].call
+                           ? !add.is_final && (add.ok() ? add.ret : add.call) <
+                                                  calls_[read].call
                            : KnownBefore(*element, read);
       if (due) elements_.ReportOnce(AnomalyKind::kLost, element, read);
     }
@@ -153,7 +153,7 @@ class SetModel {
   void FindStale(CallIndex read) {
     const Element* oldest = nullptr;
     for (Element* const element : AbsentFrom(read)) {
-      if (!options_.timed.empty() && options_.timed[read]) {
+      if (!options_.is_timed_call.empty() && options_.is_timed_call[read]) {
         element->last_absent = read;
       }
       if (element->reported || !KnownBefore(*element, read)) continue;
@@ -221,9 +221,9 @@ QueueAnalysis AnalyzeQueue(CollectionCalls calls) {
   };
   for (CallIndex i = 0; i < calls.size(); ++i) {
     if (calls[i].kind == CallKind::kAdd || !calls[i].ok()) continue;
-    if (calls[i].final) facts.drained = i;
+    if (calls[i].is_final) facts.last_final_call = i;
     for (const std::string& text : calls[i].elements) {
-      ++facts.dequeued;
+      ++facts.dequeued_count;
       Element* const element = elements.Observe(i, text);
       if (element == nullptr) continue;
       if (element->evidence == kNoCall) element->evidence = i;
@@ -234,8 +234,8 @@ QueueAnalysis AnalyzeQueue(CollectionCalls calls) {
       }
     }
   }
-  if (facts.drained == kNoCall) return facts;
-  const CollectionCall& drain = calls[facts.drained];
+  if (facts.last_final_call == kNoCall) return facts;
+  const CollectionCall& drain = calls[facts.last_final_call];
   for (const CollectionCall& call : calls) {
     if (call.outcome != Outcome::kUnknown || call.call >= drain.ret) continue;
     facts.unknown_dequeues += call.kind == CallKind::kDequeue;
@@ -247,14 +247,15 @@ QueueAnalysis AnalyzeQueue(CollectionCalls calls) {
       return add.ok() && add.ret < drain.call;
     });
     if (element.dequeued >= due) continue;
-    facts.missing += due - element.dequeued;
+    facts.missing_count += due - element.dequeued;
     missing.push_back(&element);
   }
-  if (facts.missing <= facts.unknown_dequeues || facts.unknown_drains > 0) {
+  if (facts.missing_count <= facts.unknown_dequeues ||
+      facts.unknown_drains > 0) {
     return facts;
   }
   for (const Element* const element : missing) {
-    elements.Report(AnomalyKind::kLost, *element, facts.drained);
+    elements.Report(AnomalyKind::kLost, *element, facts.last_final_call);
   }
   return facts;
 }

@@ -36,7 +36,7 @@ struct CollectionCall {
   std::uint64_t ret = 0;
   // A final read of a set must have every element, and a final call on a queue
   // has left it empty. A final add comes too late for the final reads.
-  bool final = false;
+  bool is_final = false;
   // The element of an add, or those that the call returned, as canonical text.
   std::vector<std::string> elements{};
   std::int64_t number = 0;  // of a counter: the delta, or the sum that was read
@@ -66,9 +66,10 @@ struct SetAnalysis {
   struct Element {
     CallIndex add;
     CallIndex evidence;
-    CallIndex last_absent;  // the last timed read without it, or kNoCall
+    // The last timed read without it, or kNoCall.
+    CallIndex last_read_missing_it;
   };
-  std::vector<Element> present;  // acknowledged or read
+  std::vector<Element> present_elements;  // acknowledged or read
   // At most one for each element, and then one for each stale read.
   std::vector<ElementAnomaly> anomalies;
 };
@@ -77,8 +78,9 @@ struct SetOptions {
   // The system was idle before the final reads. So an add with an unknown
   // outcome is in all of them or in none.
   bool converged = false;
-  // For each call, whether it counts for `last_absent`. Empty: none does.
-  std::vector<bool> timed{};
+  // For each call, whether it counts for `last_read_missing_it`. Empty: none
+  // does.
+  std::vector<bool> is_timed_call{};
 };
 
 // Takes O(reads * elements) time.
@@ -93,19 +95,19 @@ struct SumRange {
 struct CounterRead {
   CallIndex call;
   // The sums of any adds that were called before the read returned.
-  SumRange possible;
+  SumRange possible_sums;
   // Those that include every add acknowledged before the read was called.
-  SumRange fresh;
+  SumRange fresh_sums;
 };
 
 // The successful reads of a counter that starts at 0, by their return.
 std::vector<CounterRead> AnalyzeCounter(CollectionCalls calls);
 
 struct QueueAnalysis {
-  std::size_t dequeued = 0;     // with duplicates
-  CallIndex drained = kNoCall;  // the last final call
+  std::size_t dequeued_count = 0;       // with duplicates
+  CallIndex last_final_call = kNoCall;  // the last final call
   // The elements acknowledged before that call that were never dequeued.
-  std::size_t missing = 0;
+  std::size_t missing_count = 0;
   // The calls with an unknown outcome that may have taken them: a dequeue one
   // element, and a drain any number.
   std::size_t unknown_dequeues = 0;

@@ -23,14 +23,15 @@ class HistoryIndex {
 
   // Operations on the key, in the order of the history.
   OpSpan OpsOnKey(KeyId key) const {
-    return OpSpan(by_key_).subspan(begin_[key], begin_[key + 1] - begin_[key]);
+    return OpSpan(ops_by_key_)
+        .subspan(key_offsets_[key], key_offsets_[key + 1] - key_offsets_[key]);
   }
   // The keys that have operations, sorted by their number of operations,
   // descending.
   const std::vector<KeyId>& keys() const { return keys_; }
 
   // The operation of that id, or kNoOp.
-  OpIndex ById(Tag id) const;
+  OpIndex FindOpById(Tag id) const;
   // The operation that made version `tag` of `key`: a write of that key that
   // did not certainly fail. kNoOp if none did; also for kInitialTag.
   OpIndex WriterOf(KeyId key, Tag tag) const;
@@ -42,13 +43,13 @@ class HistoryIndex {
   void IndexIds();
 
   const History& history_;
-  std::vector<OpIndex> by_key_;
-  std::vector<std::uint32_t> begin_;
+  std::vector<OpIndex> ops_by_key_;
+  std::vector<std::uint32_t> key_offsets_;
   std::vector<KeyId> keys_;
   bool has_duplicate_ids_ = false;
   // Most ids are small numbers, so an array finds them faster than a map.
-  std::vector<OpIndex> by_small_id_;
-  absl::flat_hash_map<Tag, OpIndex> by_large_id_;
+  std::vector<OpIndex> op_by_small_id_;
+  absl::flat_hash_map<Tag, OpIndex> op_by_large_id_;
 };
 
 }  // namespace wringer::reports

@@ -8,12 +8,12 @@
 namespace wringer::reports {
 
 NewerVersions::NewerVersions(const HistoryIndex& index)
-    : history_(index.history()), keys_(history_.key_count()) {
+    : history_(index.history()), writes_by_key_(history_.key_count()) {
   std::vector<std::uint64_t> known(history_.size(), kNeverSeq);
   for (OpIndex i = 0; i < history_.size(); ++i) {
     const Operation& op = history_.op(i);
     OpIndex version = op.Writes() ? i : kNoOp;
-    if (op.Observes() && op.tag_known) {
+    if (op.ObservesVersion() && op.tag_known) {
       version = index.WriterOf(op.key, op.observed_tag);
     }
     if (version == kNoOp) continue;
@@ -22,12 +22,13 @@ NewerVersions::NewerVersions(const HistoryIndex& index)
   for (OpIndex i = 0; i < history_.size(); ++i) {
     const Operation& op = history_.op(i);
     if (!op.Writes()) continue;
-    Key& key = keys_[op.key];
+    KeyWrites& key = writes_by_key_[op.key];
     key.by_call.push_back({op.call_seq, known[i]});
-    if (!op.place.present()) continue;
-    key.by_log_position.push_back({{op.place.index, op.place.sub}, known[i]});
+    if (!op.log_position.present()) continue;
+    key.by_log_position.push_back(
+        {{op.log_position.index, op.log_position.index_in_entry}, known[i]});
   }
-  for (Key& key : keys_) {
+  for (KeyWrites& key : writes_by_key_) {
     SortEntries(&key.by_call);
     SortEntries(&key.by_log_position);
   }
@@ -35,33 +36,37 @@ NewerVersions::NewerVersions(const HistoryIndex& index)
 
 template <typename Position>
 void NewerVersions::SortEntries(std::vector<Entry<Position>>* entries) {
-  SortBy(*entries, &Entry<Position>::at);
+  SortBy(*entries, &Entry<Position>::position);
   for (std::size_t i = entries->size(); i > 1; --i) {
     Entry<Position>& entry = (*entries)[i - 2];
-    entry.known = std::min(entry.known, (*entries)[i - 1].known);
+    entry.first_known_seq =
+        std::min(entry.first_known_seq, (*entries)[i - 1].first_known_seq);
   }
 }
 
 template <typename Position>
-bool NewerVersions::AnyAfter(const std::vector<Entry<Position>>& entries,
-                             const Position& position, std::uint64_t before) {
+bool NewerVersions::AnyLaterWriteKnown(
+    const std::vector<Entry<Position>>& entries, const Position& position,
+    std::uint64_t before) {
   const auto after = absl::c_partition_point(
       entries,
-      [&](const Entry<Position>& entry) { return entry.at <= position; });
-  return after != entries.end() && after->known < before;
+      [&](const Entry<Position>& entry) { return entry.position <= position; });
+  return after != entries.end() && after->first_known_seq < before;
 }
 
 bool NewerVersions::WasNewerKnown(KeyId key, OpIndex seen,
                                   std::uint64_t before) const {
-  const Key& k = keys_[key];
+  const KeyWrites& k = writes_by_key_[key];
   if (seen == kNoOp) {
-    return !k.by_call.empty() && k.by_call[0].known < before;
+    return !k.by_call.empty() && k.by_call[0].first_known_seq < before;
   }
   const Operation& op = history_.op(seen);
-  if (AnyAfter(k.by_call, op.return_seq, before)) return true;
-  return op.place.present() &&
-         AnyAfter(k.by_log_position, LogOrderKey(op.place.index, op.place.sub),
-                  before);
+  if (AnyLaterWriteKnown(k.by_call, op.return_seq, before)) return true;
+  return op.log_position.present() &&
+         AnyLaterWriteKnown(
+             k.by_log_position,
+             LogOrderKey(op.log_position.index, op.log_position.index_in_entry),
+             before);
 }
 
 }  // namespace wringer::reports

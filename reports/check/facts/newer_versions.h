@@ -21,20 +21,20 @@ class NewerVersions {
   // True if a version newer than that of write `seen` (kNoOp: the initial
   // version) was acknowledged or seen before event `before`. "Newer" means
   // later in real time or later in the log, so this covers every case of
-  // OlderVersion().
+  // IsOlderVersion().
   bool WasNewerKnown(KeyId key, OpIndex seen, std::uint64_t before) const;
 
  private:
   using LogOrderKey = std::tuple<std::uint64_t, std::uint32_t>;
-  // One write in a sorted list of all writes of a key. `known` is the earliest
-  // event at which this write, or one after it in the list, was acknowledged or
-  // seen.
+  // One write in a sorted list of all writes of a key. `first_known_seq` is the
+  // earliest event at which this write, or one after it in the list, was
+  // acknowledged or seen.
   template <typename Position>
   struct Entry {
-    Position at{};
-    std::uint64_t known = kNeverSeq;
+    Position position{};
+    std::uint64_t first_known_seq = kNeverSeq;
   };
-  struct Key {
+  struct KeyWrites {
     std::vector<Entry<std::uint64_t>> by_call;
     std::vector<Entry<LogOrderKey>> by_log_position;
   };
@@ -42,11 +42,12 @@ class NewerVersions {
   template <typename Position>
   static void SortEntries(std::vector<Entry<Position>>* entries);
   template <typename Position>
-  static bool AnyAfter(const std::vector<Entry<Position>>& entries,
-                       const Position& position, std::uint64_t before);
+  static bool AnyLaterWriteKnown(const std::vector<Entry<Position>>& entries,
+                                 const Position& position,
+                                 std::uint64_t before);
 
   const History& history_;
-  std::vector<Key> keys_;
+  std::vector<KeyWrites> writes_by_key_;
 };
 
 }  // namespace wringer::reports

@@ -12,7 +12,8 @@ namespace wringer::reports {
 
 // True if the version of `write` (kNoOp: the initial version) has a value that
 // passes the scan's filter. The scan must then return or count the key.
-inline bool Matches(const History& history, const Scan& scan, OpIndex write) {
+inline bool MatchesScanFilter(const History& history, const Scan& scan,
+                              OpIndex write) {
   return write != kNoOp && history.op(write).kind != OpKind::kDelete &&
          (scan.color == 0 || scan.color == history.color(write));
 }

@@ -11,16 +11,16 @@ namespace wringer::reports {
 
 // True if the version of write `x` is older than that of write `y`. Both wrote
 // one key; kNoOp is the initial version. False if the order is not known.
-inline bool OlderVersion(const History& history, OpIndex x, OpIndex y) {
+inline bool IsOlderVersion(const History& history, OpIndex x, OpIndex y) {
   if (x == y || y == kNoOp) return false;
   if (x == kNoOp) return true;
   const Operation& a = history.op(x);
   const Operation& b = history.op(y);
   if (a.return_seq < b.call_seq) return true;
   if (b.return_seq < a.call_seq) return false;
-  if (!a.place.present() || !b.place.present()) return false;
-  return std::tie(a.place.index, a.place.sub) <
-         std::tie(b.place.index, b.place.sub);
+  if (!a.log_position.present() || !b.log_position.present()) return false;
+  return std::tie(a.log_position.index, a.log_position.index_in_entry) <
+         std::tie(b.log_position.index, b.log_position.index_in_entry);
 }
 
 }  // namespace wringer::reports

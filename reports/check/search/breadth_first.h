@@ -48,45 +48,46 @@ class BreadthFirst {
 
  private:
   // Replaces frontier_ with all configurations in which the returning operation
-  // has taken effect, and clears its bit in Configuration::done. If there are
-  // no such configurations, frontier_ is unchanged.
+  // has taken effect, and clears its bit in Configuration::applied_slots. If
+  // there are no such configurations, frontier_ is unchanged.
   SearchVerdict ProcessReturn() {
     const Timeline::Event& event = space_.cursor.CurrentEvent();
     const std::uint32_t slot = space_.timeline.ops()[event.op].slot;
     seen_.clear();
-    work_.clear();
-    next_.clear();
+    worklist_.clear();
+    next_frontier_.clear();
     for (Config config : frontier_) {
-      space_.ClearDeadClasses(pruned_until_, &config);
+      space_.ClearUnobservableClasses(last_pruned_event_, &config);
       AddConfiguration(config);
     }
-    pruned_until_ = space_.cursor.event();
-    for (std::size_t i = 0; i < work_.size(); ++i) {
-      const Config config = work_[i];
-      if (config.Done(slot)) {
-        next_.push_back(config);
-        next_.back().ClearDone(slot);
+    last_pruned_event_ = space_.cursor.event();
+    for (std::size_t i = 0; i < worklist_.size(); ++i) {
+      const Config config = worklist_[i];
+      if (config.IsApplied(slot)) {
+        next_frontier_.push_back(config);
+        next_frontier_.back().ClearApplied(slot);
       } else {
         Expand(config);
       }
-      if ((i & 255) == 0) exhausted_budget_ = space_.OverBudget(MemoryUsage());
+      if ((i & 255) == 0)
+        exhausted_budget_ = space_.ExceededBudgetName(MemoryUsage());
       if (exhausted_budget_ != nullptr) return SearchVerdict::kUndecided;
     }
-    // `next_` has no duplicates: the configurations were distinct, and the same
-    // bit was cleared in all of them.
-    if (next_.empty()) return SearchVerdict::kIllegal;
-    frontier_.swap(next_);
+    // `next_frontier_` has no duplicates: the configurations were distinct, and
+    // the same bit was cleared in all of them.
+    if (next_frontier_.empty()) return SearchVerdict::kIllegal;
+    frontier_.swap(next_frontier_);
     return SearchVerdict::kLegal;
   }
 
   void AddConfiguration(Config config) {
     space_.ApplyReadOnlyOps(&config);
-    if (seen_.insert(config).second) work_.push_back(config);
+    if (seen_.insert(config).second) worklist_.push_back(config);
   }
 
   void Expand(const Config& config) {
     Config next;
-    for (std::uint32_t slot = 0; slot < space_.timeline.slots(); ++slot) {
+    for (std::uint32_t slot = 0; slot < space_.timeline.slot_count(); ++slot) {
       if (space_.ApplyPending(config, slot, &next)) AddConfiguration(next);
     }
     const std::size_t classes = space_.timeline.classes().size();
@@ -97,17 +98,18 @@ class BreadthFirst {
 
   std::size_t MemoryUsage() const {
     return seen_.capacity() * (sizeof(Config) + 1) +
-           (work_.capacity() + next_.capacity() + frontier_.capacity()) *
+           (worklist_.capacity() + next_frontier_.capacity() +
+            frontier_.capacity()) *
                sizeof(Config);
   }
 
   void Fail(SearchResult* result) {
     const Timeline::Event& event = space_.cursor.CurrentEvent();
-    result->failed_source = space_.timeline.ops()[event.op].source;
+    result->failed_source_id = space_.timeline.ops()[event.op].source_id;
     result->failed_time = event.time;
     ListStates(result);
     if (exhausted_budget_ == nullptr) return;
-    result->stopped = absl::StrCat(
+    result->stop_reason = absl::StrCat(
         "the budget of ", exhausted_budget_, " was exhausted after ",
         space_.steps(), " steps at event ", space_.cursor.event(), " of ",
         space_.timeline.events().size(), ", with ", seen_.size(),
@@ -123,11 +125,11 @@ class BreadthFirst {
   }
 
   SearchSpace<kWords> space_;
-  std::vector<Config> frontier_;  // before the current event
-  std::vector<Config> work_;      // reached at the current event, in order
-  std::vector<Config> next_;      // after the current event
+  std::vector<Config> frontier_;       // before the current event
+  std::vector<Config> worklist_;       // reached at the current event, in order
+  std::vector<Config> next_frontier_;  // after the current event
   absl::flat_hash_set<Config> seen_;
-  std::uint32_t pruned_until_ = 0;
+  std::uint32_t last_pruned_event_ = 0;
   const char* exhausted_budget_ = nullptr;
 };
 

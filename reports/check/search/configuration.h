@@ -20,28 +20,29 @@
 
 namespace wringer::reports {
 
-// `done` has one bit for each slot (timeline.h), so up to 64 * kWords
+// `applied_slots` has one bit for each slot (timeline.h), so up to 64 * kWords
 // operations may be pending at once.
 template <std::size_t kWords>
 struct Configuration {
   StateId state = kInitialState;
-  CountsId counts = 0;
-  std::array<std::uint64_t, kWords> done{};
+  CountsId unknown_counts_id = 0;
+  std::array<std::uint64_t, kWords> applied_slots{};
 
-  bool Done(std::uint32_t slot) const {
-    return ((done[slot / 64] >> (slot % 64)) & 1) != 0;
+  bool IsApplied(std::uint32_t slot) const {
+    return ((applied_slots[slot / 64] >> (slot % 64)) & 1) != 0;
   }
-  void SetDone(std::uint32_t slot) {
-    done[slot / 64] |= std::uint64_t{1} << (slot % 64);
+  void SetApplied(std::uint32_t slot) {
+    applied_slots[slot / 64] |= std::uint64_t{1} << (slot % 64);
   }
-  void ClearDone(std::uint32_t slot) {
-    done[slot / 64] &= ~(std::uint64_t{1} << (slot % 64));
+  void ClearApplied(std::uint32_t slot) {
+    applied_slots[slot / 64] &= ~(std::uint64_t{1} << (slot % 64));
   }
 
   bool operator==(const Configuration&) const = default;
   template <typename H>
   friend H AbslHashValue(H h, const Configuration& c) {
-    return H::combine(std::move(h), c.state, c.counts, c.done);
+    return H::combine(std::move(h), c.state, c.unknown_counts_id,
+                      c.applied_slots);
   }
 };
 
@@ -57,7 +58,7 @@ class SearchSpace {
       : model(*the_model),
         timeline(the_timeline),
         cursor(the_timeline),
-        counts(the_timeline.classes().size()),
+        unknown_counts(the_timeline.classes().size()),
         budget_(budget),
         lookahead_(lookahead) {}
 
@@ -70,11 +71,11 @@ class SearchSpace {
   // `config->state`. This excludes no legal order, because a pure operation
   // does not change the state.
   void ApplyReadOnlyOps(Config* config) {
-    for (std::uint32_t slot = 0; slot < timeline.slots(); ++slot) {
-      if (!cursor.Pending(slot) || config->Done(slot)) continue;
-      const Timeline::Op& op = cursor.At(slot);
-      if (op.pure && Step(config->state, op.action) != kNoState) {
-        config->SetDone(slot);
+    for (std::uint32_t slot = 0; slot < timeline.slot_count(); ++slot) {
+      if (!cursor.IsSlotPending(slot) || config->IsApplied(slot)) continue;
+      const Timeline::Op& op = cursor.OpInSlot(slot);
+      if (op.read_only && Step(config->state, op.action) != kNoState) {
+        config->SetApplied(slot);
       }
     }
   }
@@ -84,13 +85,13 @@ class SearchSpace {
   // Also returns false if its twin (timeline.h) must go first, or if `*next` is
   // a dead end (lookahead.h).
   bool ApplyPending(const Config& config, std::uint32_t slot, Config* next) {
-    if (!cursor.Pending(slot) || config.Done(slot)) return false;
-    if (MustWaitForTwin(config, cursor.At(slot))) return false;
-    const StateId state = Step(config.state, cursor.At(slot).action);
+    if (!cursor.IsSlotPending(slot) || config.IsApplied(slot)) return false;
+    if (MustWaitForEqualWrite(config, cursor.OpInSlot(slot))) return false;
+    const StateId state = Step(config.state, cursor.OpInSlot(slot).action);
     if (state == kNoState) return false;
     *next = config;
     next->state = state;
-    next->SetDone(slot);
+    next->SetApplied(slot);
     return !IsDeadEnd(config.state, *next);
   }
 
@@ -99,8 +100,9 @@ class SearchSpace {
   // returns false if the operation would not change the state: it is better to
   // keep it for a later step.
   bool ApplyUnknown(const Config& config, std::uint32_t unknown, Config* next) {
-    if (cursor.Dead(unknown) ||
-        counts.Count(config.counts, unknown) >= cursor.CalledCount(unknown)) {
+    if (cursor.IsUnobservable(unknown) ||
+        unknown_counts.Count(config.unknown_counts_id, unknown) >=
+            cursor.CalledCount(unknown)) {
       return false;
     }
     const ActionId action = timeline.classes()[unknown].action;
@@ -108,44 +110,49 @@ class SearchSpace {
     if (state == kNoState || state == config.state) return false;
     *next = config;
     next->state = state;
-    next->counts = counts.Add(config.counts, unknown);
+    next->unknown_counts_id =
+        unknown_counts.WithIncremented(config.unknown_counts_id, unknown);
     return !IsDeadEnd(config.state, *next);
   }
 
   // Clears the count of each class that became dead at an event in (from,
   // cursor.event()]. Dead means that no operation can observe its effect any
   // more.
-  void ClearDeadClasses(std::uint32_t from, Config* config) {
-    if (config->counts == 0) return;
+  void ClearUnobservableClasses(std::uint32_t from, Config* config) {
+    if (config->unknown_counts_id == 0) return;
     const auto& classes_by_expiry = timeline.classes_by_expiry();
-    auto it =
-        std::upper_bound(classes_by_expiry.begin(), classes_by_expiry.end(),
-                         from, [this](std::uint32_t event, std::uint32_t c) {
-                           return event < timeline.classes()[c].dead_from;
-                         });
-    for (; it != classes_by_expiry.end() && cursor.Dead(*it); ++it) {
-      config->counts = counts.Forget(config->counts, *it);
+    auto it = std::upper_bound(
+        classes_by_expiry.begin(), classes_by_expiry.end(), from,
+        [this](std::uint32_t event, std::uint32_t c) {
+          return event < timeline.classes()[c].unobservable_from;
+        });
+    for (; it != classes_by_expiry.end() && cursor.IsUnobservable(*it); ++it) {
+      config->unknown_counts_id =
+          unknown_counts.WithCleared(config->unknown_counts_id, *it);
     }
   }
 
   std::uint64_t steps() const { return steps_; }
   // The name of the budget that is exceeded, or null. `held` is the memory of
   // the search engine itself.
-  const char* OverBudget(std::size_t held) const {
+  const char* ExceededBudgetName(std::size_t held) const {
     if (steps_ > budget_.steps) return "steps";
-    const bool over = held + counts.bytes() + model.bytes() > budget_.bytes;
+    const bool over =
+        held + unknown_counts.bytes() + model.bytes() > budget_.bytes;
     return over ? "bytes" : nullptr;
   }
 
   SequentialModel& model;
   const Timeline& timeline;
   Cursor cursor;
-  UnknownCounts counts;
+  UnknownCounts unknown_counts;
 
  private:
-  bool MustWaitForTwin(const Config& config, const Timeline::Op& op) const {
-    return op.twin != Timeline::kNone && cursor.PendingOp(op.twin) &&
-           !config.Done(timeline.ops()[op.twin].slot);
+  bool MustWaitForEqualWrite(const Config& config,
+                             const Timeline::Op& op) const {
+    return op.earlier_equal_write != Timeline::kNone &&
+           cursor.IsOpPending(op.earlier_equal_write) &&
+           !config.IsApplied(timeline.ops()[op.earlier_equal_write].slot);
   }
 
   // True if `next` is a dead end: the search has left the state `left`, but a
@@ -154,25 +161,26 @@ class SearchSpace {
     if (lookahead_ == nullptr || next.state == left) return false;
     if (lookahead_->IsString()) return IsStringDeadEnd(next);
     return lookahead_->IsRegister() &&
-           lookahead_->NeededLater(left, cursor.event()) &&
-           !AnyPending(next, [this, left](ActionId a) {
+           lookahead_->IsStateNeededLater(left, cursor.event()) &&
+           !AnyPendingWrite(next, [this, left](ActionId a) {
              return model.ResultingState(a) == left;
            });
   }
 
   // True if some pending write matches `wanted` and has not yet taken effect.
   template <typename Wanted>
-  bool AnyPending(const Config& config, Wanted wanted) {
+  bool AnyPendingWrite(const Config& config, Wanted wanted) {
     ++steps_;
-    for (std::uint32_t slot = 0; slot < timeline.slots(); ++slot) {
-      if (!cursor.Pending(slot) || config.Done(slot)) continue;
-      const Timeline::Op& op = cursor.At(slot);
-      if (!op.pure && wanted(op.action)) return true;
+    for (std::uint32_t slot = 0; slot < timeline.slot_count(); ++slot) {
+      if (!cursor.IsSlotPending(slot) || config.IsApplied(slot)) continue;
+      const Timeline::Op& op = cursor.OpInSlot(slot);
+      if (!op.read_only && wanted(op.action)) return true;
     }
     const auto& classes = timeline.classes();
     for (std::uint32_t i = 0; i < classes.size(); ++i) {
-      if (!cursor.Dead(i) && wanted(classes[i].action) &&
-          counts.Count(config.counts, i) < cursor.CalledCount(i)) {
+      if (!cursor.IsUnobservable(i) && wanted(classes[i].action) &&
+          unknown_counts.Count(config.unknown_counts_id, i) <
+              cursor.CalledCount(i)) {
         return true;
       }
     }
@@ -183,7 +191,7 @@ class SearchSpace {
     const auto lost = [this, &next](StateId wanted, std::uint32_t ret) {
       return !model.CanAppendTo(next.state, wanted) &&
              !lookahead_->RestoredBetween(cursor.event(), ret, wanted) &&
-             !AnyPending(next, [this, wanted](ActionId a) {
+             !AnyPendingWrite(next, [this, wanted](ActionId a) {
                const StateId made = model.ResultingState(a);
                return made != kNoState && model.CanAppendTo(made, wanted);
              });
@@ -191,11 +199,12 @@ class SearchSpace {
     const Lookahead::StateReader* later =
         lookahead_->NextReader(cursor.event());
     if (later != nullptr && lost(later->state, later->ret)) return true;
-    for (std::uint32_t slot = 0; slot < timeline.slots(); ++slot) {
-      if (!cursor.Pending(slot) || next.Done(slot)) continue;
-      const Timeline::Op& op = cursor.At(slot);
-      if (op.pure && lost(model.RequiredState(op.action),
-                          lookahead_->ReturnOf(cursor.OpAt(slot)))) {
+    for (std::uint32_t slot = 0; slot < timeline.slot_count(); ++slot) {
+      if (!cursor.IsSlotPending(slot) || next.IsApplied(slot)) continue;
+      const Timeline::Op& op = cursor.OpInSlot(slot);
+      if (op.read_only &&
+          lost(model.RequiredState(op.action),
+               lookahead_->ReturnOf(cursor.OpIndexInSlot(slot)))) {
         return true;
       }
     }

@@ -61,7 +61,8 @@ class DepthFirst {
     Config config;
     std::uint32_t event = 0;  // return of an operation not yet applied
     Phase phase = kNeedsCurrentState;
-    std::uint32_t next = 0;  // slot or class to try next in this phase
+    // Slot or class to try next in this phase.
+    std::uint32_t next_candidate = 0;
   };
   struct Visited {
     std::uint32_t event;
@@ -76,7 +77,7 @@ class DepthFirst {
   SearchVerdict SearchFrom(const Config& start) {
     if (Descend(start, 0)) return SearchVerdict::kLegal;
     while (!stack_.empty()) {
-      exhausted_budget_ = space_.OverBudget(MemoryUsage());
+      exhausted_budget_ = space_.ExceededBudgetName(MemoryUsage());
       if (exhausted_budget_ != nullptr) return SearchVerdict::kUndecided;
       Frame& frame = stack_.back();
       space_.cursor.MoveTo(frame.event);
@@ -102,12 +103,12 @@ class DepthFirst {
     for (; !cursor.AtEnd(); cursor.Forward()) {
       const Timeline::Event& event = cursor.CurrentEvent();
       if (!event.is_return) continue;
-      space_.ClearDeadClasses(forgotten_to, &config);
+      space_.ClearUnobservableClasses(forgotten_to, &config);
       forgotten_to = cursor.event();
       space_.ApplyReadOnlyOps(&config);
       const std::uint32_t slot = space_.timeline.ops()[event.op].slot;
-      if (config.Done(slot)) {
-        config.ClearDone(slot);
+      if (config.IsApplied(slot)) {
+        config.ClearApplied(slot);
         continue;
       }
       Push(config, cursor.event() > from);
@@ -120,11 +121,12 @@ class DepthFirst {
   // made a choice at it.
   void Push(const Config& config, bool arrived) {
     const std::uint32_t event = space_.cursor.event();
-    if (event > furthest_) {
-      furthest_ = event;
-      states_.clear();
+    if (event > furthest_event_) {
+      furthest_event_ = event;
+      furthest_states_.clear();
     }
-    if (event == furthest_ && arrived) states_.insert(config.state);
+    if (event == furthest_event_ && arrived)
+      furthest_states_.insert(config.state);
     if (!visited_.insert({event, config}).second) return;
     stack_.push_back({.config = config, .event = event});
   }
@@ -143,22 +145,22 @@ class DepthFirst {
           return true;
         }
         frame->phase = kReturning;
-        frame->next = 0;
+        frame->next_candidate = 0;
       }
       if (frame->phase == kReturning) {
         frame->phase = kPendingEnabler;
         if (!space_.ApplyPending(frame->config, op.slot, next)) continue;
-        next->ClearDone(op.slot);
+        next->ClearApplied(op.slot);
         *returned = true;
         return true;
       }
       const bool pending = frame->phase <= kPending;
-      const std::size_t limit =
-          pending ? space_.timeline.slots() : space_.timeline.classes().size();
+      const std::size_t limit = pending ? space_.timeline.slot_count()
+                                        : space_.timeline.classes().size();
       const bool helper =
           frame->phase == kPendingEnabler || frame->phase == kUnknownEnabler;
-      while (frame->next < limit && !(helper && wanted == kNoState)) {
-        const std::uint32_t i = frame->next++;
+      while (frame->next_candidate < limit && !(helper && wanted == kNoState)) {
+        const std::uint32_t i = frame->next_candidate++;
         if (pending && i == op.slot) continue;
         const bool moved = pending
                                ? space_.ApplyPending(frame->config, i, next)
@@ -167,19 +169,20 @@ class DepthFirst {
         if (moved && helps == helper) return true;
       }
       frame->phase = static_cast<Phase>(frame->phase + 1);
-      frame->next = 0;
+      frame->next_candidate = 0;
     }
     return false;
   }
 
   // Applies the next pending compare-and-set that expects the current state.
   bool NextMatchingCas(Frame* frame, Config* next) {
-    while (frame->next < space_.timeline.slots()) {
-      const std::uint32_t slot = frame->next++;
-      if (!space_.cursor.Pending(slot) || frame->config.Done(slot)) continue;
-      const Timeline::Op& op = space_.cursor.At(slot);
+    while (frame->next_candidate < space_.timeline.slot_count()) {
+      const std::uint32_t slot = frame->next_candidate++;
+      if (!space_.cursor.IsSlotPending(slot) || frame->config.IsApplied(slot))
+        continue;
+      const Timeline::Op& op = space_.cursor.OpInSlot(slot);
       const bool fits =
-          !op.pure &&
+          !op.read_only &&
           space_.model.PreconditionOf(op.action) ==
               SequentialModel::Precondition::kSingleState &&
           space_.model.RequiredState(op.action) == frame->config.state;
@@ -198,26 +201,26 @@ class DepthFirst {
         space_.timeline.events().empty()) {
       return;
     }
-    const Timeline::Event& event = space_.timeline.events()[furthest_];
-    result->failed_source = space_.timeline.ops()[event.op].source;
+    const Timeline::Event& event = space_.timeline.events()[furthest_event_];
+    result->failed_source_id = space_.timeline.ops()[event.op].source_id;
     result->failed_time = event.time;
     auto& states = result->states;
-    states.assign(states_.begin(), states_.end());
+    states.assign(furthest_states_.begin(), furthest_states_.end());
     std::sort(states.begin(), states.end());
     states.resize(std::min(states.size(), SearchResult::kMaxStates));
     if (exhausted_budget_ == nullptr) return;
-    result->stopped =
-        absl::StrCat("the budget of ", exhausted_budget_,
-                     " was exhausted after ", space_.steps(), " steps and ",
-                     visited_.size(), " configurations; event ", furthest_,
-                     " of ", space_.timeline.events().size(), " was reached");
+    result->stop_reason = absl::StrCat(
+        "the budget of ", exhausted_budget_, " was exhausted after ",
+        space_.steps(), " steps and ", visited_.size(),
+        " configurations; event ", furthest_event_, " of ",
+        space_.timeline.events().size(), " was reached");
   }
 
   SearchSpace<kWords> space_;
   std::vector<Frame> stack_;
   absl::flat_hash_set<Visited> visited_;
-  std::uint32_t furthest_ = 0;
-  absl::flat_hash_set<StateId> states_;  // at event furthest_
+  std::uint32_t furthest_event_ = 0;
+  absl::flat_hash_set<StateId> furthest_states_;  // at event furthest_event_
   const char* exhausted_budget_ = nullptr;
 };
 

@@ -7,18 +7,19 @@
 namespace wringer::reports {
 
 Lookahead::Lookahead(const SequentialModel& model, const Timeline& timeline)
-    : model_(model), returns_(timeline.ops().size(), Timeline::kNone) {
+    : model_(model),
+      return_event_by_op_(timeline.ops().size(), Timeline::kNone) {
   std::vector<std::uint32_t> calls(timeline.ops().size(), 0);
   const auto& events = timeline.events();
   for (std::uint32_t i = 0; i < events.size(); ++i) {
-    (events[i].is_return ? returns_ : calls)[events[i].op] = i;
+    (events[i].is_return ? return_event_by_op_ : calls)[events[i].op] = i;
   }
   kind_ = model.IsAppendOnly() ? Kind::kString : Kind::kRegister;
   for (std::uint32_t i = 0; i < timeline.ops().size(); ++i) {
     const Timeline::Op& op = timeline.ops()[i];
     const StateId made = model.ResultingState(op.action);
-    if (!op.pure && made != kNoState) writers_.push_back({made, calls[i]});
-    if (!op.pure && made == kNoState && !model.IsAppendOnly()) {
+    if (!op.read_only && made != kNoState) writers_.push_back({made, calls[i]});
+    if (!op.read_only && made == kNoState && !model.IsAppendOnly()) {
       kind_ = Kind::kUnknown;  // the new state depends on the old one
       return;
     }
@@ -27,7 +28,7 @@ Lookahead::Lookahead(const SequentialModel& model, const Timeline& timeline)
                            SequentialModel::Precondition::kSingleState;
     if (needs) {
       readers_.push_back(
-          {model.RequiredState(op.action), calls[i], returns_[i]});
+          {model.RequiredState(op.action), calls[i], return_event_by_op_[i]});
     }
   }
   const bool by_state = IsRegister();
@@ -37,20 +38,20 @@ Lookahead::Lookahead(const SequentialModel& model, const Timeline& timeline)
   };
   absl::c_sort(readers_, order);
   absl::c_sort(writers_, order);
-  first_return_.resize(readers_.size());
+  first_returning_reader_.resize(readers_.size());
   for (std::size_t i = readers_.size(); i-- > 0;) {
-    first_return_[i] = static_cast<std::uint32_t>(i);
+    first_returning_reader_[i] = static_cast<std::uint32_t>(i);
     if (i + 1 == readers_.size()) continue;
-    const std::uint32_t later = first_return_[i + 1];
+    const std::uint32_t later = first_returning_reader_[i + 1];
     const bool comparable =
         !by_state || readers_[i + 1].state == readers_[i].state;
     if (comparable && readers_[later].ret < readers_[i].ret) {
-      first_return_[i] = later;
+      first_returning_reader_[i] = later;
     }
   }
 }
 
-bool Lookahead::NeededLater(StateId state, std::uint32_t event) const {
+bool Lookahead::IsStateNeededLater(StateId state, std::uint32_t event) const {
   const auto before = [](const auto& item, const auto& key) {
     return std::tuple(item.state, item.call) < key;
   };
@@ -58,7 +59,7 @@ bool Lookahead::NeededLater(StateId state, std::uint32_t event) const {
   const auto demand = absl::c_lower_bound(readers_, key, before);
   if (demand == readers_.end() || demand->state != state) return false;
   const auto place = static_cast<std::size_t>(demand - readers_.begin());
-  const std::uint32_t ret = readers_[first_return_[place]].ret;
+  const std::uint32_t ret = readers_[first_returning_reader_[place]].ret;
   const auto supply = absl::c_lower_bound(writers_, key, before);
   return supply == writers_.end() || supply->state != state ||
          supply->call > ret;
@@ -70,7 +71,7 @@ const Lookahead::StateReader* Lookahead::NextReader(std::uint32_t event) const {
       [](const StateReader& d, std::uint32_t e) { return d.call < e; });
   if (demand == readers_.end()) return nullptr;
   const auto place = static_cast<std::size_t>(demand - readers_.begin());
-  return &readers_[first_return_[place]];
+  return &readers_[first_returning_reader_[place]];
 }
 
 bool Lookahead::RestoredBetween(std::uint32_t from, std::uint32_t to,

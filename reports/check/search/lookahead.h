@@ -37,13 +37,15 @@ class Lookahead {
 
   // True if an operation called at `event` or later needs `state`, and returns
   // before any later write of `state` is called. REQUIRES: IsRegister().
-  bool NeededLater(StateId state, std::uint32_t event) const;
+  bool IsStateNeededLater(StateId state, std::uint32_t event) const;
 
   // Among the operations called at `event` or later that need a state, returns
   // the one that returns first, or null. REQUIRES: IsString().
   const StateReader* NextReader(std::uint32_t event) const;
   // The event at which operation `op` returns.
-  std::uint32_t ReturnOf(std::uint32_t op) const { return returns_[op]; }
+  std::uint32_t ReturnOf(std::uint32_t op) const {
+    return return_event_by_op_[op];
+  }
   // True if an operation called in events [from, to) replaces the whole string
   // with a prefix of `wanted`.
   bool RestoredBetween(std::uint32_t from, std::uint32_t to,
@@ -58,12 +60,12 @@ class Lookahead {
 
   const SequentialModel& model_;
   Kind kind_ = Kind::kUnknown;
-  std::vector<std::uint32_t> returns_;  // by operation
-  std::vector<StateReader>
-      readers_;  // register: by state and call; string: by call
+  std::vector<std::uint32_t> return_event_by_op_;  // by operation
+  // register: by state and call; string: by call.
+  std::vector<StateReader> readers_;
   // For each index i of readers_, the index of the demand that returns first
   // among those from i on (register: only demands for the same state).
-  std::vector<std::uint32_t> first_return_;
+  std::vector<std::uint32_t> first_returning_reader_;
   std::vector<StateWriter> writers_;  // the writes, sorted like readers_
 };
 

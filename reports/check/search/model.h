@@ -44,7 +44,7 @@ class SequentialModel {
   virtual StateId ResultingState(ActionId action) const = 0;
 
   // True if the object is a string, and every write either replaces the string
-  // (see Makes) or appends to it.
+  // (see ResultingState) or appends to it.
   virtual bool IsAppendOnly() const { return false; }
   // True if appends alone can turn the first string into the second. REQUIRES:
   // IsAppendOnly().

@@ -20,7 +20,7 @@ class PartialOrderSearch {
     }
     std::uint64_t deadline = failed_.ret;  // of the operations that are left
     for (std::size_t i = 0; i < ops_.size(); ++i) {
-      if ((placed >> i & 1) == 0 && !ops_[i].optional) {
+      if ((placed >> i & 1) == 0 && !ops_[i].outcome_unknown) {
         deadline = std::min(deadline, ops_[i].ret);
       }
     }
@@ -53,11 +53,11 @@ class PartialOrderSearch {
 
 }  // namespace
 
-std::vector<std::pair<SearchOp, StateId>> OrderBefore(
+std::vector<std::pair<SearchOp, StateId>> LegalOrderBefore(
     SequentialModel* model, const std::vector<SearchOp>& ops,
     std::uint32_t failed) {
   const auto last = absl::c_find_if(
-      ops, [failed](const SearchOp& op) { return op.source == failed; });
+      ops, [failed](const SearchOp& op) { return op.source_id == failed; });
   if (last == ops.end() || ops.size() > 32) return {};
   PartialOrderSearch search(model, ops, *last);
   if (search.Extend(0, kInitialState)) return search.order;

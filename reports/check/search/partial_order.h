@@ -16,7 +16,7 @@ namespace wringer::reports {
 // to a state in which that one is impossible. It starts in the initial state,
 // or in a state that one of `ops` needs. Empty if there are more than 32
 // operations, or if a short search finds no such order.
-std::vector<std::pair<SearchOp, StateId>> OrderBefore(
+std::vector<std::pair<SearchOp, StateId>> LegalOrderBefore(
     SequentialModel* model, const std::vector<SearchOp>& ops,
     std::uint32_t failed);
 

@@ -24,7 +24,9 @@ struct StateProducer {
   Time last_ret = 0;
 };
 
-Time After(Time time) { return time == SearchOp::kNever ? time : time + 1; }
+Time NextInstant(Time time) {
+  return time == SearchOp::kNever ? time : time + 1;
+}
 
 class Refuter {
  public:
@@ -35,16 +37,17 @@ class Refuter {
   bool Prepare(const std::vector<StateId>& initial) {
     for (const StateId state : initial) producers_.push_back({.state = state});
     for (const SearchOp& op : ops_) {
-      if (!op.optional &&
+      if (!op.outcome_unknown &&
           model_.PreconditionOf(op.action) == Precondition::kSingleState) {
         readers_.push_back(&op);
       }
       if (model_.IsReadOnly(op.action)) continue;
       const StateId state = model_.ResultingState(op.action);
       if (state == kNoState) return false;
-      const Time ret = op.optional ? SearchOp::kNever : After(op.ret);
-      producers_.push_back({state, After(op.call), ret, &op, ret});
-      if (!op.optional) replacers_.push_back(&op);
+      const Time ret =
+          op.outcome_unknown ? SearchOp::kNever : NextInstant(op.ret);
+      producers_.push_back({state, NextInstant(op.call), ret, &op, ret});
+      if (!op.outcome_unknown) replacers_.push_back(&op);
     }
     SortBy(producers_,
            [](const StateProducer& a) { return std::tie(a.state, a.call); });
@@ -92,7 +95,7 @@ class Refuter {
               : newest_;
       const StateProducer* made = LastProducer(*op);
       if (latest == nullptr || made == nullptr) continue;
-      if (made->last_ret >= After(latest->call)) continue;
+      if (made->last_ret >= NextInstant(latest->call)) continue;
       if (*reader != nullptr && (*reader)->ret <= op->ret) continue;
       *reader = op;
       *maker = made->last;
@@ -106,7 +109,8 @@ class Refuter {
   // state that `op` saw, finds the one called last. Its field `last` is the one
   // that returned last. Null if there is none.
   const StateProducer* LastProducer(const SearchOp& op) const {
-    const auto key = std::tuple(model_.RequiredState(op.action), After(op.ret));
+    const auto key =
+        std::tuple(model_.RequiredState(op.action), NextInstant(op.ret));
     const auto after = absl::c_upper_bound(
         producers_, key, [](const auto& wanted, const StateProducer& maker) {
           return wanted < std::tuple(maker.state, maker.call);
@@ -157,10 +161,10 @@ class StringRefuter {
       : model_(model), initial_(initial), steps_(*steps) {
     for (const SearchOp& op : ops) {
       if (model.IsReadOnly(op.action)) {
-        if (!op.optional) reads_.push_back(&op);
+        if (!op.outcome_unknown) reads_.push_back(&op);
         continue;
       }
-      if (!op.optional) changes_.push_back(&op);
+      if (!op.outcome_unknown) changes_.push_back(&op);
       if (model.ResultingState(op.action) != kNoState) puts_.push_back(&op);
     }
     SortBy(reads_, [](auto* op) { return std::pair(op->ret, op->call); });
@@ -199,11 +203,12 @@ class StringRefuter {
         continue;
       }
       known = true;
-      put = std::max(put, op->optional ? SearchOp::kNever : After(op->ret));
+      put = std::max(
+          put, op->outcome_unknown ? SearchOp::kNever : NextInstant(op->ret));
     }
     if (!known) return nullptr;            // left to the search
     for (const SearchOp* op : changes_) {  // the newest first
-      if (After(op->call) <= put) break;
+      if (NextInstant(op->call) <= put) break;
       if (op->ret >= read.call) continue;
       ++steps_;
       // If `op` is a put, the read has missed it: `op` was called after all
@@ -222,33 +227,35 @@ class StringRefuter {
   std::vector<const SearchOp*> puts_;
 };
 
-void Report(const SearchOp& failed, Refutation refutation,
-            SearchResult* result) {
+void ReportRefutation(const SearchOp& failed, Refutation refutation,
+                      SearchResult* result) {
   result->verdict = SearchVerdict::kIllegal;
   result->refutation = refutation;
-  result->failed_source = failed.source;
+  result->failed_source_id = failed.source_id;
   result->failed_time = failed.ret;
 }
 
 }  // namespace
 
-bool Refute(const SequentialModel& model, const std::vector<SearchOp>& ops,
-            const std::vector<StateId>& initial, SearchResult* result) {
+bool RefuteWithoutSearch(const SequentialModel& model,
+                         const std::vector<SearchOp>& ops,
+                         const std::vector<StateId>& initial,
+                         SearchResult* result) {
   result->steps += ops.size();
   if (model.IsAppendOnly()) {
     const SearchOp* reader = nullptr;
     const SearchOp* missing = nullptr;
     StringRefuter refuter(model, ops, initial, &result->steps);
     if (!refuter.Run(&reader, &missing)) return false;
-    Report(*reader, Refutation::kMissingWrite, result);
-    result->proof = {reader->source, missing->source};
+    ReportRefutation(*reader, Refutation::kMissingWrite, result);
+    result->proof = {reader->source_id, missing->source_id};
     return true;
   }
   Refuter refuter(model, ops);
   if (!refuter.Prepare(initial)) return false;
   if (const SearchOp* op = refuter.FindReadOfUnwrittenState()) {
-    Report(*op, Refutation::kNeverWritten, result);
-    result->proof = {op->source};
+    ReportRefutation(*op, Refutation::kNeverWritten, result);
+    result->proof = {op->source_id};
     return true;
   }
   const SearchOp* reader = nullptr;
@@ -256,9 +263,9 @@ bool Refute(const SequentialModel& model, const std::vector<SearchOp>& ops,
   const SearchOp* replacer = nullptr;
   if (!refuter.FindReadOfOverwrittenState(&reader, &maker, &replacer))
     return false;
-  Report(*reader, Refutation::kOverwritten, result);
-  result->proof = {reader->source, replacer->source};
-  if (maker != nullptr) result->proof.push_back(maker->source);
+  ReportRefutation(*reader, Refutation::kOverwritten, result);
+  result->proof = {reader->source_id, replacer->source_id};
+  if (maker != nullptr) result->proof.push_back(maker->source_id);
   return true;
 }
 

@@ -21,8 +21,10 @@ namespace wringer::reports {
 // Returns false for models in which the result of a write depends on the old
 // state (several registers). For strings, it gives up and returns false after
 // about 4 million steps. Adds its steps to `result->steps`.
-bool Refute(const SequentialModel& model, const std::vector<SearchOp>& ops,
-            const std::vector<StateId>& initial, SearchResult* result);
+bool RefuteWithoutSearch(const SequentialModel& model,
+                         const std::vector<SearchOp>& ops,
+                         const std::vector<StateId>& initial,
+                         SearchResult* result);
 
 }  // namespace wringer::reports
 

@@ -9,13 +9,13 @@ RegisterModel::RegisterModel(std::uint64_t initial, const std::string& name) {
 }
 
 void RegisterModel::NameValue(std::uint64_t value, const std::string& name) {
-  names_[StateOf(value)] = name;
+  state_names_[StateOf(value)] = name;
 }
 
 StateId RegisterModel::StateOf(std::uint64_t value) {
-  const auto next = static_cast<StateId>(states_.size());
-  const auto [it, added] = states_.emplace(value, next);
-  if (added) names_.emplace_back();
+  const auto next = static_cast<StateId>(state_by_value_.size());
+  const auto [it, added] = state_by_value_.emplace(value, next);
+  if (added) state_names_.emplace_back();
   return it->second;
 }
 
@@ -28,24 +28,27 @@ ActionId RegisterModel::Add(const Action& action) {
 
 StateId RegisterModel::Step(StateId state, ActionId id) {
   const Action& action = actions_[id];
-  if (action.test == Test::kIs && state != action.operand) return kNoState;
-  if (action.test == Test::kIsNot && state == action.operand) return kNoState;
-  return action.makes == kNoState ? state : action.makes;
+  if (action.condition == ValueCondition::kIs && state != action.operand)
+    return kNoState;
+  if (action.condition == ValueCondition::kIsNot && state == action.operand)
+    return kNoState;
+  return action.resulting_state == kNoState ? state : action.resulting_state;
 }
 
 bool RegisterModel::IsReadOnly(ActionId id) const {
   const Action& action = actions_[id];
-  return action.makes == kNoState ||
-         (action.test == Test::kIs && action.makes == action.operand);
+  return action.resulting_state == kNoState ||
+         (action.condition == ValueCondition::kIs &&
+          action.resulting_state == action.operand);
 }
 
 SequentialModel::Precondition RegisterModel::PreconditionOf(ActionId id) const {
-  switch (actions_[id].test) {
-    case Test::kNone:
+  switch (actions_[id].condition) {
+    case ValueCondition::kNone:
       return Precondition::kUnconditional;
-    case Test::kIs:
+    case ValueCondition::kIs:
       return Precondition::kSingleState;
-    case Test::kIsNot:
+    case ValueCondition::kIsNot:
       break;
   }
   return Precondition::kAny;
@@ -56,16 +59,16 @@ StateId RegisterModel::RequiredState(ActionId id) const {
 }
 
 StateId RegisterModel::ResultingState(ActionId id) const {
-  return actions_[id].makes;
+  return actions_[id].resulting_state;
 }
 
 std::string RegisterModel::StateText(StateId state) const {
-  const std::string& name = names_[state];
+  const std::string& name = state_names_[state];
   return name.empty() ? absl::StrCat("value ", state) : name;
 }
 
 std::size_t RegisterModel::bytes() const {
-  return actions_.size() * 2 * sizeof(Action) + names_.size() * 64;
+  return actions_.size() * 2 * sizeof(Action) + state_names_.size() * 64;
 }
 
 }  // namespace wringer::reports

@@ -23,19 +23,19 @@ class RegisterModel final : public SequentialModel {
 
   // An action that requires the value to be `value`.
   ActionId Read(std::uint64_t value) {
-    return Add({Test::kIs, StateOf(value), kNoState});
+    return Add({ValueCondition::kIs, StateOf(value), kNoState});
   }
   // An action that requires a value other than `value`: a refused
   // compare-and-set.
-  ActionId ReadOther(std::uint64_t value) {
-    return Add({Test::kIsNot, StateOf(value), kNoState});
+  ActionId ReadAnyExcept(std::uint64_t value) {
+    return Add({ValueCondition::kIsNot, StateOf(value), kNoState});
   }
   ActionId Write(std::uint64_t value) {
-    return Add({Test::kNone, kNoState, StateOf(value)});
+    return Add({ValueCondition::kNone, kNoState, StateOf(value)});
   }
   ActionId Cas(std::uint64_t expected, std::uint64_t value) {
     const StateId from = StateOf(expected);
-    return Add({Test::kIs, from, StateOf(value)});
+    return Add({ValueCondition::kIs, from, StateOf(value)});
   }
   // The state in which the register holds `value`.
   StateId StateOf(std::uint64_t value);
@@ -49,15 +49,16 @@ class RegisterModel final : public SequentialModel {
   std::size_t bytes() const override;
 
  private:
-  enum class Test : std::uint8_t { kNone, kIs, kIsNot };
+  enum class ValueCondition : std::uint8_t { kNone, kIs, kIsNot };
   struct Action {
-    Test test = Test::kNone;
+    ValueCondition condition = ValueCondition::kNone;
     StateId operand = kNoState;
-    StateId makes = kNoState;
+    StateId resulting_state = kNoState;
     bool operator==(const Action&) const = default;
     template <typename H>
     friend H AbslHashValue(H h, const Action& a) {
-      return H::combine(std::move(h), a.test, a.operand, a.makes);
+      return H::combine(std::move(h), a.condition, a.operand,
+                        a.resulting_state);
     }
   };
 
@@ -65,8 +66,8 @@ class RegisterModel final : public SequentialModel {
 
   std::vector<Action> actions_;
   absl::flat_hash_map<Action, ActionId> action_ids_;
-  std::vector<std::string> names_;  // by state
-  absl::flat_hash_map<std::uint64_t, StateId> states_;
+  std::vector<std::string> state_names_;  // by state
+  absl::flat_hash_map<std::uint64_t, StateId> state_by_value_;
 };
 
 }  // namespace wringer::reports

@@ -27,9 +27,9 @@ constexpr EngineSlice kEngineSchedule[] = {{SearchEngine::kLookahead, 1},
                                            {SearchEngine::kLookahead, 9}};
 
 template <std::size_t kWords>
-SearchResult RunOne(SequentialModel* model, const Timeline& timeline,
-                    const std::vector<StateId>& initial,
-                    const SearchBudget& budget, SearchEngine engine) {
+SearchResult RunEngine(SequentialModel* model, const Timeline& timeline,
+                       const std::vector<StateId>& initial,
+                       const SearchBudget& budget, SearchEngine engine) {
   if (engine == SearchEngine::kBreadthFirst) {
     return BreadthFirst<kWords>(model, timeline, budget).Run(initial);
   }
@@ -37,7 +37,7 @@ SearchResult RunOne(SequentialModel* model, const Timeline& timeline,
     const Lookahead lookahead(*model, timeline);
     SearchResult result =
         DepthFirst<kWords>(model, timeline, budget, &lookahead).Run(initial);
-    result.states.clear();  // incomplete: foresight skips some states
+    result.states.clear();  // incomplete: the lookahead skips some states
     result.by_lookahead = true;
     return result;
   }
@@ -45,18 +45,18 @@ SearchResult RunOne(SequentialModel* model, const Timeline& timeline,
 }
 
 template <std::size_t kWords>
-SearchResult Run(SequentialModel* model, const Timeline& timeline,
-                 const std::vector<StateId>& initial,
-                 const SearchBudget& budget, SearchEngine engine) {
+SearchResult RunEngines(SequentialModel* model, const Timeline& timeline,
+                        const std::vector<StateId>& initial,
+                        const SearchBudget& budget, SearchEngine engine) {
   if (engine != SearchEngine::kCombined) {
-    return RunOne<kWords>(model, timeline, initial, budget, engine);
+    return RunEngine<kWords>(model, timeline, initial, budget, engine);
   }
   SearchResult result;
   std::uint64_t steps = 0;
   for (const EngineSlice& turn : kEngineSchedule) {
     SearchBudget share = budget;
     share.steps = budget.steps / 16 * turn.budget_sixteenths;
-    result = RunOne<kWords>(model, timeline, initial, share, turn.engine);
+    result = RunEngine<kWords>(model, timeline, initial, share, turn.engine);
     steps += result.steps;
     if (result.verdict != SearchVerdict::kUndecided) break;
   }
@@ -64,17 +64,22 @@ SearchResult Run(SequentialModel* model, const Timeline& timeline,
   return result;
 }
 
-SearchResult Decide(SequentialModel* model, const std::vector<SearchOp>& ops,
-                    const std::vector<StateId>& initial,
-                    const SearchBudget& budget, SearchEngine engine) {
+SearchResult SearchForLegalOrder(SequentialModel* model,
+                                 const std::vector<SearchOp>& ops,
+                                 const std::vector<StateId>& initial,
+                                 const SearchBudget& budget,
+                                 SearchEngine engine) {
   const Timeline timeline(*model, ops);
-  const std::uint32_t slots = timeline.slots();
-  if (slots <= 64) return Run<1>(model, timeline, initial, budget, engine);
-  if (slots <= 256) return Run<4>(model, timeline, initial, budget, engine);
-  if (slots <= 2048) return Run<32>(model, timeline, initial, budget, engine);
+  const std::uint32_t slots = timeline.slot_count();
+  if (slots <= 64)
+    return RunEngines<1>(model, timeline, initial, budget, engine);
+  if (slots <= 256)
+    return RunEngines<4>(model, timeline, initial, budget, engine);
+  if (slots <= 2048)
+    return RunEngines<32>(model, timeline, initial, budget, engine);
   SearchResult result{.verdict = SearchVerdict::kUndecided};
-  result.stopped = absl::StrCat(slots, " operations were pending at once; ",
-                                "the search supports at most 2048");
+  result.stop_reason = absl::StrCat(slots, " operations were pending at once; ",
+                                    "the search supports at most 2048");
   return result;
 }
 
@@ -88,15 +93,15 @@ void FindFirstIllegalReturn(SequentialModel* model,
                             const SearchBudget& budget, SearchResult* result) {
   std::vector<const SearchOp*> returns;
   for (const SearchOp& op : ops) {
-    if (!op.optional) returns.push_back(&op);
+    if (!op.outcome_unknown) returns.push_back(&op);
   }
   absl::c_sort(returns, [](const SearchOp* a, const SearchOp* b) {
-    return std::tie(a->ret, a->source) < std::tie(b->ret, b->source);
+    return std::tie(a->ret, a->source_id) < std::tie(b->ret, b->source_id);
   });
   const auto illegal = [&](std::size_t last) {
     const SearchResult found =
-        Decide(model, PrefixOf(ops, returns[last]->ret), initial, budget,
-               SearchEngine::kLookahead);
+        SearchForLegalOrder(model, PrefixOf(ops, returns[last]->ret), initial,
+                            budget, SearchEngine::kLookahead);
     result->steps += found.steps;
     return found.verdict == SearchVerdict::kIllegal;
   };
@@ -120,7 +125,7 @@ void FindFirstIllegalReturn(SequentialModel* model,
       low = middle + 1;
     }
   }
-  result->failed_source = returns[high]->source;
+  result->failed_source_id = returns[high]->source_id;
   result->failed_time = returns[high]->ret;
 }
 
@@ -131,7 +136,7 @@ std::vector<SearchOp> PrefixOf(const std::vector<SearchOp>& ops,
   std::vector<SearchOp> prefix;
   for (SearchOp op : ops) {
     if (op.call > end) continue;
-    op.optional = op.optional || op.ret > end;
+    op.outcome_unknown = op.outcome_unknown || op.ret > end;
     prefix.push_back(op);
   }
   return prefix;
@@ -142,10 +147,11 @@ SearchResult Search(SequentialModel* model, const std::vector<SearchOp>& ops,
                     const SearchBudget& budget, SearchEngine engine) {
   SearchResult refuted;
   if (engine == SearchEngine::kCombined &&
-      Refute(*model, ops, initial, &refuted)) {
+      RefuteWithoutSearch(*model, ops, initial, &refuted)) {
     return refuted;
   }
-  SearchResult result = Decide(model, ops, initial, budget, engine);
+  SearchResult result =
+      SearchForLegalOrder(model, ops, initial, budget, engine);
   const bool early =
       result.verdict == SearchVerdict::kIllegal && result.by_lookahead;
   if (engine == SearchEngine::kCombined && early) {

@@ -40,8 +40,8 @@ struct SearchOp {
   std::uint64_t ret = kNever;
   // If true, the operation may take effect at any time after its call, or
   // never. `ret` is then ignored.
-  bool optional = false;
-  std::uint32_t source = 0;  // the caller's id of the operation
+  bool outcome_unknown = false;
+  std::uint32_t source_id = 0;  // the caller's id of the operation
 };
 
 struct SearchBudget {
@@ -76,11 +76,11 @@ struct SearchResult {
   SearchVerdict verdict = SearchVerdict::kLegal;
   std::uint64_t steps = 0;
   bool by_lookahead = false;  // kLookahead produced this result
-  // For kIllegal: the operation (a SearchOp::source) whose return no order can
-  // explain. An earlier return may be illegal too, if `refutation` is set or
-  // the budget was too small to check that. For kUndecided: the furthest return
-  // reached.
-  std::uint32_t failed_source = 0;
+  // For kIllegal: the operation (a SearchOp::source_id) whose return no order
+  // can explain. An earlier return may be illegal too, if `refutation` is set
+  // or the budget was too small to check that. For kUndecided: the furthest
+  // return reached.
+  std::uint32_t failed_source_id = 0;
   std::uint64_t failed_time = 0;
   // The states the object could be in just before that return, sorted; at most
   // 16. Empty if kLookahead decided. For kLegal by breadth-first search: the
@@ -92,11 +92,11 @@ struct SearchResult {
   // that produced its state. The two writes are listed only if they exist.
   Refutation refutation = Refutation::kNone;
   std::vector<std::uint32_t> proof{};
-  std::string stopped{};  // kUndecided: which limit, and where
+  std::string stop_reason{};  // kUndecided: which limit, and where
 };
 
 // Returns the operations called up to `end`. Those that return later become
-// `optional`, because they may or may not have taken effect by then.
+// `outcome_unknown`, because they may or may not have taken effect by then.
 std::vector<SearchOp> PrefixOf(const std::vector<SearchOp>& ops,
                                std::uint64_t end);
 

@@ -33,7 +33,7 @@ class Shrinker {
     const std::uint64_t end = out_.failure.failed_time;
     std::vector<SearchOp> kept = PrefixOf(out_.ops, end);
     for (SearchOp& op : kept) {
-      if (MustKeep(op)) op.optional = false;
+      if (MustKeep(op)) op.outcome_unknown = false;
     }
     out_.ops = std::move(kept);
   }
@@ -87,7 +87,7 @@ class Shrinker {
   void Explain() {
     SearchBudget share = budget_;
     share.steps = budget_.steps / 4 + 1;
-    SearchResult result = Search(&model_, out_.ops, out_.initial, share,
+    SearchResult result = Search(&model_, out_.ops, out_.initial_states, share,
                                  SearchEngine::kBreadthFirst);
     if (result.verdict == SearchVerdict::kIllegal) {
       out_.failure = std::move(result);
@@ -105,7 +105,7 @@ class Shrinker {
     budget_left_ -= std::min(budget_left_, result.steps + ops.size());
     if (result.verdict != SearchVerdict::kIllegal) return false;
     out_.ops = std::move(ops);
-    out_.initial = initial;
+    out_.initial_states = initial;
     return true;
   }
 
@@ -120,10 +120,11 @@ class Shrinker {
     std::vector<SearchOp> after;
     for (SearchOp op : out_.ops) {
       if (op.call < moment) {
-        if (model_.IsReadOnly(op.action) || (!op.optional && op.ret < moment)) {
+        if (model_.IsReadOnly(op.action) ||
+            (!op.outcome_unknown && op.ret < moment)) {
           continue;
         }
-        op.optional = true;
+        op.outcome_unknown = true;
       }
       after.push_back(op);
     }
@@ -144,36 +145,36 @@ class Shrinker {
     for (const SearchOp& op : out_.ops) {
       if (model_.IsReadOnly(op.action)) continue;
       if (model_.ResultingState(op.action) == kNoState) return false;
-      if (op.optional || op.ret >= moment) continue;
+      if (op.outcome_unknown || op.ret >= moment) continue;
       if (newest == nullptr || op.call > newest->call) newest = &op;
     }
     std::vector<const SearchOp*> last;
     for (const SearchOp& op : out_.ops) {
       if (model_.IsReadOnly(op.action) || op.call >= moment) continue;
       const bool replaced =
-          newest != nullptr && !op.optional && op.ret < newest->call;
+          newest != nullptr && !op.outcome_unknown && op.ret < newest->call;
       if (!replaced) last.push_back(&op);
     }
-    if (newest == nullptr) *states = out_.initial;
+    if (newest == nullptr) *states = out_.initial_states;
     for (const SearchOp* op : last)
       states->push_back(model_.ResultingState(op->action));
     SortUnique(*states);
     // CutAt removes the writes that had returned. Put the last two of them into
     // `makers`, so that the report can show where the states came from.
     std::erase_if(last, [moment](const SearchOp* op) {
-      return op->optional || op->ret >= moment;
+      return op->outcome_unknown || op->ret >= moment;
     });
     absl::c_sort(last, [](const SearchOp* a, const SearchOp* b) {
-      return std::tie(b->ret, a->source) < std::tie(a->ret, b->source);
+      return std::tie(b->ret, a->source_id) < std::tie(a->ret, b->source_id);
     });
     for (std::size_t i = 0; i < last.size() && i < 2; ++i) {
-      makers->push_back(last[i]->source);
+      makers->push_back(last[i]->source_id);
     }
     return true;
   }
 
   bool MustKeep(const SearchOp& op) const {
-    return op.source == out_.failure.failed_source;
+    return op.source_id == out_.failure.failed_source_id;
   }
 
   bool DropReadOnlyOpsIn(std::size_t first, std::size_t last) {
@@ -185,7 +186,7 @@ class Shrinker {
         kept.push_back(op);
     }
     return kept.size() < out_.ops.size() &&
-           AcceptIfIllegal(std::move(kept), out_.initial);
+           AcceptIfIllegal(std::move(kept), out_.initial_states);
   }
 
   bool DropValue(StateId value) {
@@ -202,7 +203,7 @@ class Shrinker {
         return false;  // another operation depends on the value
       }
     }
-    return AcceptIfIllegal(std::move(kept), out_.initial);
+    return AcceptIfIllegal(std::move(kept), out_.initial_states);
   }
 
   SequentialModel& model_;
@@ -215,7 +216,7 @@ void KeepProof(const SearchResult& failure, Counterexample* shrunk) {
   const absl::flat_hash_set<std::uint32_t> proof(failure.proof.begin(),
                                                  failure.proof.end());
   std::erase_if(shrunk->ops, [&proof](const SearchOp& op) {
-    return !proof.contains(op.source);
+    return !proof.contains(op.source_id);
   });
 }
 
@@ -232,9 +233,10 @@ Counterexample ShrinkFailure(SequentialModel* model,
                              const std::vector<StateId>& initial,
                              const SearchResult& failure,
                              const SearchBudget& budget) {
-  Counterexample shrunk{.ops = ops, .initial = initial, .failure = failure};
+  Counterexample shrunk{
+      .ops = ops, .initial_states = initial, .failure = failure};
   SortBy(shrunk.ops,
-         [](const SearchOp& a) { return std::tie(a.call, a.source); });
+         [](const SearchOp& a) { return std::tie(a.call, a.source_id); });
   if (failure.refutation != Refutation::kNone) {
     KeepProof(failure, &shrunk);
     return shrunk;

@@ -26,11 +26,11 @@
 namespace wringer::reports {
 
 struct Counterexample {
-  std::vector<SearchOp> ops{};     // in order of call
-  std::vector<StateId> initial{};  // possible states before `ops`
-  bool prefix_removed = false;     // `initial` replaces early operations
-  // The `source` of the removed operations that wrote a state in `initial`.
-  // Holds only the latest two.
+  std::vector<SearchOp> ops{};            // in order of call
+  std::vector<StateId> initial_states{};  // possible states before `ops`
+  bool prefix_removed = false;  // `initial_states` replaces early operations
+  // The `source` of the removed operations that wrote a state in
+  // `initial_states`. Holds only the latest two.
   std::vector<std::uint32_t> initial_writers{};
   SearchResult failure;  // the search result for `ops`
 };

@@ -15,7 +15,7 @@ Timeline::Timeline(const SequentialModel& model,
   AddOps(model, ops);
   SortEvents();
   AssignSlots();
-  FindTwins();
+  FindEqualWrites();
 }
 
 void Timeline::AddOps(const SequentialModel& model,
@@ -23,19 +23,19 @@ void Timeline::AddOps(const SequentialModel& model,
   const WriteVisibility usefulness(model, ops);
   absl::flat_hash_map<ActionId, std::uint32_t> class_of;
   for (const SearchOp& op : ops) {
-    if (op.optional && !usefulness.IsObservable(op)) continue;
+    if (op.outcome_unknown && !usefulness.IsObservable(op)) continue;
     const auto index = static_cast<std::uint32_t>(ops_.size());
     Op added{.action = op.action,
-             .pure = model.IsReadOnly(op.action),
-             .source = op.source,
+             .read_only = model.IsReadOnly(op.action),
+             .source_id = op.source_id,
              .ret = op.ret};
     events_.push_back({.time = op.call, .op = index, .is_return = false});
-    if (op.optional) {
+    if (op.outcome_unknown) {
       const auto next = static_cast<std::uint32_t>(classes_.size());
       const auto [it, is_new] = class_of.emplace(op.action, next);
       if (is_new) {
         classes_.push_back({.action = op.action});
-        last_use_.push_back(usefulness.ObservableUntil(op.action));
+        observable_until_.push_back(usefulness.ObservableUntil(op.action));
       }
       added.unknown_class = it->second;
     } else {
@@ -52,15 +52,16 @@ void Timeline::SortEvents() {
          [](const Event& a) { return std::tie(a.time, a.is_return, a.op); });
   for (std::size_t i = 0; i < classes_.size(); ++i) {
     const auto dead = absl::c_lower_bound(
-        events_, last_use_[i],
+        events_, observable_until_[i],
         [](const Event& e, std::uint64_t time) { return e.time < time; });
-    classes_[i].dead_from = static_cast<std::uint32_t>(dead - events_.begin());
+    classes_[i].unobservable_from =
+        static_cast<std::uint32_t>(dead - events_.begin());
   }
   classes_by_expiry_.resize(classes_.size());
   std::iota(classes_by_expiry_.begin(), classes_by_expiry_.end(), 0u);
   absl::c_sort(classes_by_expiry_, [this](std::uint32_t a, std::uint32_t b) {
-    return std::tie(classes_[a].dead_from, a) <
-           std::tie(classes_[b].dead_from, b);
+    return std::tie(classes_[a].unobservable_from, a) <
+           std::tie(classes_[b].unobservable_from, b);
   });
 }
 
@@ -75,21 +76,22 @@ void Timeline::AssignSlots() {
       continue;
     }
     if (free.empty()) {
-      op.slot = slots_++;
+      op.slot = slot_count_++;
       last_in_slot.push_back(kNone);
     } else {
       op.slot = free.back();
       free.pop_back();
     }
-    op.previous = last_in_slot[op.slot];
+    op.previous_in_slot = last_in_slot[op.slot];
     last_in_slot[op.slot] = event.op;
   }
 }
 
-void Timeline::FindTwins() {
+void Timeline::FindEqualWrites() {
   std::vector<std::uint32_t> order;
   for (std::uint32_t i = 0; i < ops_.size(); ++i) {
-    if (ops_[i].unknown_class == kNone && !ops_[i].pure) order.push_back(i);
+    if (ops_[i].unknown_class == kNone && !ops_[i].read_only)
+      order.push_back(i);
   }
   absl::c_sort(order, [this](std::uint32_t a, std::uint32_t b) {
     return std::tie(ops_[a].action, ops_[a].ret, a) <
@@ -97,7 +99,7 @@ void Timeline::FindTwins() {
   });
   for (std::size_t i = 1; i < order.size(); ++i) {
     if (ops_[order[i]].action == ops_[order[i - 1]].action) {
-      ops_[order[i]].twin = order[i - 1];
+      ops_[order[i]].earlier_equal_write = order[i - 1];
     }
   }
 }
@@ -106,12 +108,12 @@ void Cursor::Forward() {
   const Timeline::Event& event = CurrentEvent();
   const Timeline::Op& op = timeline_.ops()[event.op];
   if (op.unknown_class != Timeline::kNone) {
-    ++available_[op.unknown_class];
+    ++called_count_by_class_[op.unknown_class];
   } else if (event.is_return) {
     pending_[op.slot] = false;
   } else {
     pending_[op.slot] = true;
-    occupant_[op.slot] = event.op;
+    op_by_slot_[op.slot] = event.op;
   }
   ++event_;
 }
@@ -121,12 +123,12 @@ void Cursor::Back() {
   const Timeline::Event& event = CurrentEvent();
   const Timeline::Op& op = timeline_.ops()[event.op];
   if (op.unknown_class != Timeline::kNone) {
-    --available_[op.unknown_class];
+    --called_count_by_class_[op.unknown_class];
   } else if (event.is_return) {
     pending_[op.slot] = true;
   } else {
     pending_[op.slot] = false;
-    occupant_[op.slot] = op.previous;
+    op_by_slot_[op.slot] = op.previous_in_slot;
   }
 }
 

@@ -21,17 +21,18 @@ class Timeline {
 
   struct Op {
     ActionId action = 0;
-    bool pure = false;
+    bool read_only = false;
     // kNone for an operation of unknown outcome.
     std::uint32_t slot = kNone;
-    std::uint32_t previous = kNone;  // operation that had the slot before
+    // Operation that had the slot before.
+    std::uint32_t previous_in_slot = kNone;
     std::uint32_t unknown_class = kNone;
     // The "twin" of a write is the write with the same action that returns
     // directly before it; kNone for reads. While both are pending, the search
     // lets the twin take effect first. This is safe, because the two writes can
     // be swapped in any legal order.
-    std::uint32_t twin = kNone;
-    std::uint32_t source = 0;
+    std::uint32_t earlier_equal_write = kNone;
+    std::uint32_t source_id = 0;
     std::uint64_t ret = 0;
   };
   struct Event {
@@ -39,36 +40,36 @@ class Timeline {
     std::uint32_t op = 0;
     bool is_return = false;
   };
-  // Operations of unknown outcome with the same action. From event `dead_from`
-  // on, no operation can observe their effect.
-  struct UnknownClass {
+  // Operations of unknown outcome with the same action. From event
+  // `unobservable_from` on, no operation can observe their effect.
+  struct UnknownOpClass {
     ActionId action = 0;
-    std::uint32_t dead_from = 0;
+    std::uint32_t unobservable_from = 0;
   };
 
   Timeline(const SequentialModel& model, const std::vector<SearchOp>& ops);
 
   const std::vector<Op>& ops() const { return ops_; }
   const std::vector<Event>& events() const { return events_; }
-  const std::vector<UnknownClass>& classes() const { return classes_; }
-  // Classes ordered by `dead_from`.
+  const std::vector<UnknownOpClass>& classes() const { return classes_; }
+  // Classes ordered by `unobservable_from`.
   const std::vector<std::uint32_t>& classes_by_expiry() const {
     return classes_by_expiry_;
   }
-  std::uint32_t slots() const { return slots_; }
+  std::uint32_t slot_count() const { return slot_count_; }
 
  private:
   void AddOps(const SequentialModel& model, const std::vector<SearchOp>& ops);
   void SortEvents();
   void AssignSlots();
-  void FindTwins();
+  void FindEqualWrites();
 
   std::vector<Op> ops_;
   std::vector<Event> events_;
-  std::vector<UnknownClass> classes_;
-  std::vector<std::uint64_t> last_use_;  // by class
+  std::vector<UnknownOpClass> classes_;
+  std::vector<std::uint64_t> observable_until_;  // by class
   std::vector<std::uint32_t> classes_by_expiry_;
-  std::uint32_t slots_ = 0;
+  std::uint32_t slot_count_ = 0;
 };
 
 // The position of the search in the timeline. It moves in both directions and
@@ -77,9 +78,9 @@ class Cursor {
  public:
   explicit Cursor(const Timeline& timeline)
       : timeline_(timeline),
-        occupant_(timeline.slots(), Timeline::kNone),
-        pending_(timeline.slots(), false),
-        available_(timeline.classes().size(), 0) {}
+        op_by_slot_(timeline.slot_count(), Timeline::kNone),
+        pending_(timeline.slot_count(), false),
+        called_count_by_class_(timeline.classes().size(), 0) {}
 
   std::uint32_t event() const { return event_; }
   bool AtEnd() const { return event_ == timeline_.events().size(); }
@@ -94,30 +95,32 @@ class Cursor {
     while (event_ < event) Forward();
   }
 
-  bool Pending(std::uint32_t slot) const { return pending_[slot]; }
+  bool IsSlotPending(std::uint32_t slot) const { return pending_[slot]; }
   // REQUIRES: Pending(slot).
-  const Timeline::Op& At(std::uint32_t slot) const {
-    return timeline_.ops()[occupant_[slot]];
+  const Timeline::Op& OpInSlot(std::uint32_t slot) const {
+    return timeline_.ops()[op_by_slot_[slot]];
   }
-  std::uint32_t OpAt(std::uint32_t slot) const { return occupant_[slot]; }
-  bool PendingOp(std::uint32_t op) const {
+  std::uint32_t OpIndexInSlot(std::uint32_t slot) const {
+    return op_by_slot_[slot];
+  }
+  bool IsOpPending(std::uint32_t op) const {
     const std::uint32_t slot = timeline_.ops()[op].slot;
-    return pending_[slot] && occupant_[slot] == op;
+    return pending_[slot] && op_by_slot_[slot] == op;
   }
   // The number of unknown operations of the class called so far.
   std::uint32_t CalledCount(std::uint32_t unknown_class) const {
-    return available_[unknown_class];
+    return called_count_by_class_[unknown_class];
   }
-  bool Dead(std::uint32_t unknown_class) const {
-    return timeline_.classes()[unknown_class].dead_from <= event_;
+  bool IsUnobservable(std::uint32_t unknown_class) const {
+    return timeline_.classes()[unknown_class].unobservable_from <= event_;
   }
 
  private:
   const Timeline& timeline_;
   std::uint32_t event_ = 0;
-  std::vector<std::uint32_t> occupant_;
+  std::vector<std::uint32_t> op_by_slot_;
   std::vector<bool> pending_;
-  std::vector<std::uint32_t> available_;
+  std::vector<std::uint32_t> called_count_by_class_;
 };
 
 }  // namespace wringer::reports

@@ -5,7 +5,7 @@
 
 namespace wringer::reports {
 TxnModel::TxnModel(const ForeignHistory& history) : history_(history) {
-  Intern(Registers(history.keys.size(), history.initial));
+  Intern(Registers(history.keys.size(), history.initial_value));
 }
 
 ActionId TxnModel::Add(const std::vector<MicroOp>& txn) {
@@ -27,10 +27,10 @@ StateId TxnModel::Step(StateId state, ActionId action) {
   bool changed = false;
   for (const MicroOp& micro : actions_[action]) {
     ValueId& value = registers[micro.key];
-    if (micro.write) {
+    if (micro.is_write) {
       changed = changed || value != micro.value;
       value = micro.value;
-    } else if (micro.known && value != micro.value) {
+    } else if (micro.value_known && value != micro.value) {
       return kNoState;
     }
   }
@@ -39,7 +39,7 @@ StateId TxnModel::Step(StateId state, ActionId action) {
 
 bool TxnModel::IsReadOnly(ActionId action) const {
   for (const MicroOp& micro : actions_[action]) {
-    if (micro.write) return false;
+    if (micro.is_write) return false;
   }
   return true;
 }

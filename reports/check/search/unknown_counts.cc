@@ -12,7 +12,8 @@ CountsId UnknownCounts::Intern(Counts counts) {
   return it->second;
 }
 
-CountsId UnknownCounts::Add(CountsId id, std::uint32_t unknown_class) {
+CountsId UnknownCounts::WithIncremented(CountsId id,
+                                        std::uint32_t unknown_class) {
   const auto known = add_cache_.find({id, unknown_class});
   if (known != add_cache_.end()) return known->second;
   Counts counts = counts_[id];
@@ -23,7 +24,7 @@ CountsId UnknownCounts::Add(CountsId id, std::uint32_t unknown_class) {
   return result;
 }
 
-CountsId UnknownCounts::Forget(CountsId id, std::uint32_t unknown_class) {
+CountsId UnknownCounts::WithCleared(CountsId id, std::uint32_t unknown_class) {
   if (counts_[id][unknown_class] == 0) return id;
   Counts counts = counts_[id];
   counts[unknown_class] = 0;

@@ -26,10 +26,10 @@ class UnknownCounts {
     return counts_[id][unknown_class];
   }
   // The counts with one more operation of the class.
-  CountsId Add(CountsId id, std::uint32_t unknown_class);
+  CountsId WithIncremented(CountsId id, std::uint32_t unknown_class);
   // The counts with the class set to zero. Used when the effect of the class
   // can no longer be observed.
-  CountsId Forget(CountsId id, std::uint32_t unknown_class);
+  CountsId WithCleared(CountsId id, std::uint32_t unknown_class);
 
   std::size_t bytes() const { return bytes_; }
 

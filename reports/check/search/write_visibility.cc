@@ -18,16 +18,17 @@ WriteVisibility::WriteVisibility(const SequentialModel& model,
   for (const SearchOp& op : ops) {
     const Precondition guard = model.PreconditionOf(op.action);
     if (guard == Precondition::kUnconditional) continue;
-    if (op.optional && model.IsReadOnly(op.action)) continue;
+    if (op.outcome_unknown && model.IsReadOnly(op.action)) continue;
     // An action with Precondition::kAny may observe every state, for as long as
     // it can still take effect.
-    const std::uint64_t until = op.optional ? SearchOp::kNever : op.ret + 1;
+    const std::uint64_t until =
+        op.outcome_unknown ? SearchOp::kNever : op.ret + 1;
     if (guard == Precondition::kAny) {
-      until_any_ = std::max(until_any_, until);
-    } else if (op.optional) {
+      any_observable_until_ = std::max(any_observable_until_, until);
+    } else if (op.outcome_unknown) {
       unknown.push_back(&op);
     } else {
-      std::uint64_t& last = until_[model.RequiredState(op.action)];
+      std::uint64_t& last = observable_until_[model.RequiredState(op.action)];
       last = std::max(last, until);
     }
   }
@@ -39,7 +40,7 @@ WriteVisibility::WriteVisibility(const SequentialModel& model,
     for (const SearchOp* op : unknown) {
       if (!IsObservable(*op)) continue;
       const std::uint64_t until = ObservableUntil(op->action);
-      std::uint64_t& last = until_[model.RequiredState(op->action)];
+      std::uint64_t& last = observable_until_[model.RequiredState(op->action)];
       changed = changed || until > last;
       last = std::max(last, until);
     }
@@ -49,8 +50,9 @@ WriteVisibility::WriteVisibility(const SequentialModel& model,
 std::uint64_t WriteVisibility::ObservableUntil(ActionId action) const {
   const StateId makes = model_.ResultingState(action);
   if (makes == kNoState) return SearchOp::kNever;
-  const auto it = until_.find(makes);
-  return std::max(until_any_, it == until_.end() ? 0 : it->second);
+  const auto it = observable_until_.find(makes);
+  return std::max(any_observable_until_,
+                  it == observable_until_.end() ? 0 : it->second);
 }
 
 }  // namespace wringer::reports

@@ -37,8 +37,8 @@ class WriteVisibility {
 
  private:
   const SequentialModel& model_;
-  std::uint64_t until_any_ = 0;  // for actions of Guard::kAny
-  absl::flat_hash_map<StateId, std::uint64_t> until_;
+  std::uint64_t any_observable_until_ = 0;  // for actions of Precondition::kAny
+  absl::flat_hash_map<StateId, std::uint64_t> observable_until_;
 };
 
 }  // namespace wringer::reports

@@ -101,11 +101,12 @@ std::string LatencyFigure(const History& history,
 std::string LatencyFigure(const ForeignHistory& history,
                           const std::vector<CheckResult>& results) {
   std::vector<TimedCall> calls;
-  for (const auto* ops : {&history.ops, &history.failed}) {
+  for (const auto* ops : {&history.ops, &history.failed_ops}) {
     for (const ForeignOp& op : *ops) {
       if (op.call_ns < 0) continue;
-      calls.push_back({op.call_ns, op.unknown ? -1 : op.ret_ns - op.call_ns,
-                       ops == &history.ops && !op.unknown});
+      calls.push_back({op.call_ns,
+                       op.outcome_unknown ? -1 : op.ret_ns - op.call_ns,
+                       ops == &history.ops && !op.outcome_unknown});
     }
   }
   return LatencyPlot(calls, results);

@@ -166,8 +166,8 @@ OpBar ForeignBar(const ForeignHistory& history, const ForeignOp& op,
               "process ",
               PrintableText(history.processes.Text(op.process).substr(0, 24))),
           ForeignActionText(history, op) + (index == kNoOp ? ", failed" : ""),
-          op.call,
-          op.ret,
+          op.call_seq,
+          op.return_seq,
           absl::StrCat("line ", op.call_line),
           absl::StrCat("line ", op.ret_line)};
 }
@@ -177,9 +177,10 @@ ForeignOp AsRegisterOp(const Operation& op, Interner* values) {
   const auto version = [values](Tag tag) {
     return values->Intern(VersionText(tag));
   };
-  ForeignOp out{.unknown = op.outcome != Outcome::kOk, .call = 2 * op.call_seq};
-  if (!out.unknown) out.ret = 2 * op.return_seq + 1;
-  const bool writes = op.kind != OpKind::kGet && !op.Observes();
+  ForeignOp out{.outcome_unknown = op.outcome != Outcome::kOk,
+                .call_seq = 2 * op.call_seq};
+  if (!out.outcome_unknown) out.return_seq = 2 * op.return_seq + 1;
+  const bool writes = op.kind != OpKind::kGet && !op.ObservesVersion();
   out.value = version(writes ? op.op_id : op.observed_tag);
   if (writes)
     out.kind =
@@ -196,7 +197,7 @@ std::string OrderFigure(const ForeignHistory& history, const Finding& finding) {
   for (const OpIndex i : DrawnOps(finding)) {
     bars.push_back(ForeignBar(history, history.ops[i], i));
   }
-  for (const ForeignOp& op : history.failed) {
+  for (const ForeignOp& op : history.failed_ops) {
     if (finding.kind == "dirty-read" && bars.size() < kMaxBars &&
         absl::c_linear_search(finding.lines, op.ret_line)) {
       bars.push_back(ForeignBar(history, op, kNoOp));
@@ -210,7 +211,7 @@ std::string OrderFigure(const ForeignHistory& history, const Finding& finding) {
 std::string OrderFigure(const History& history, const Finding& finding) {
   if (finding.ops.empty()) return "";
   ForeignHistory registers;
-  registers.initial = registers.values.Intern(VersionText(kInitialTag));
+  registers.initial_value = registers.values.Intern(VersionText(kInitialTag));
   Finding own;  // its operations are indexes in `registers`
   std::vector<OpBar> bars;
   bool has_order = true;
@@ -223,8 +224,8 @@ std::string OrderFigure(const History& history, const Finding& finding) {
     if (i == finding.proof_op) own.proof_op = index;
     const ForeignOp& copy =
         registers.ops.emplace_back(AsRegisterOp(op, &registers.values));
-    bars.push_back({index, ClientText(op), ActionText(history, op), copy.call,
-                    copy.ret, TimestampText(op.call_ns),
+    bars.push_back({index, ClientText(op), ActionText(history, op),
+                    copy.call_seq, copy.return_seq, TimestampText(op.call_ns),
                     TimestampText(EndNs(op))});
   }
   return OrderDrawing(std::move(bars), own.proof_op,

@@ -88,10 +88,10 @@ class SequenceDrawing {
     }
     for (std::size_t i = 0; i < rows_.size(); ++i) {
       const SequenceRow& row = rows_[i];
-      svg_.BeginGroup(row.marked || row.kind == SequenceRow::kFault
+      svg_.BeginGroup(row.in_proof || row.kind == SequenceRow::kFault
                           ? "data-row=\"kept\""
-                      : row.routine ? "data-row=\"routine\""
-                                    : "data-row");
+                      : row.is_routine ? "data-row=\"routine\""
+                                       : "data-row");
       DrawBand(i);
       DrawRow(i);
       svg_.EndGroup();
@@ -135,8 +135,8 @@ class SequenceDrawing {
 
   void DrawBand(std::size_t i) {
     const SequenceRow& row = rows_[i];
-    if (!row.marked && row.kind != SequenceRow::kFault) return;
-    svg_.Box(row.marked ? "band" : "band hit", 0, kRowHeight * int(i), width_,
+    if (!row.in_proof && row.kind != SequenceRow::kFault) return;
+    svg_.Box(row.in_proof ? "band" : "band hit", 0, kRowHeight * int(i), width_,
              kRowHeight);
   }
 
@@ -144,7 +144,7 @@ class SequenceDrawing {
     const SequenceRow& row = rows_[i];
     const bool plain =
         row.kind == SequenceRow::kMessage && !row.arrivals_ns.empty();
-    const Slice color = row.marked                        ? "wrong"
+    const Slice color = row.in_proof                      ? "wrong"
                         : row.kind == SequenceRow::kFault ? "hit"
                         : row.kind == SequenceRow::kLog   ? "state"
                         : plain                           ? "before"

@@ -37,7 +37,7 @@ class TxnDrawing {
     }
     const bool supports =
         absl::c_any_of(picture_.arrows, [](const auto& arrow) {
-          return arrow.kind == TxnDiagram::Arrow::kSupport;
+          return arrow.kind == TxnDiagram::Arrow::kEvidence;
         });
     return svg_.Figure(
         x - 2 * kPad, bottom_ - kGap + 1, "The transactions of the anomaly",
@@ -62,9 +62,9 @@ class TxnDrawing {
   };
 
   static std::string RowHeader(const TxnDiagram::Row& row) {
-    if (row.other_steps == 0) return row.about;
-    return absl::StrCat(row.about, "; ", row.steps.size(), " of ",
-                        row.steps.size() + row.other_steps, " steps");
+    if (row.omitted_step_count == 0) return row.description;
+    return absl::StrCat(row.description, "; ", row.steps.size(), " of ",
+                        row.steps.size() + row.omitted_step_count, " steps");
   }
 
   void DrawRow(const TxnDiagram::Row& row) {
@@ -82,7 +82,7 @@ class TxnDrawing {
     bottom_ += height + kGap;
   }
 
-  int CenterY(const TxnDiagram::End& end) const {
+  int CenterY(const TxnDiagram::ArrowEndpoint& end) const {
     const int line = end.step == TxnDiagram::kWholeTxn ? 0 : int(end.step) + 1;
     return row_tops_[end.row] + line * kLineHeight + kLineHeight / 2;
   }

@@ -17,7 +17,7 @@
 namespace wringer::reports::raft {
 namespace {
 
-constexpr std::size_t kMaxLogRuns = 4;
+constexpr std::size_t kMaxLogRanges = 4;
 constexpr std::size_t kMaxSteps = 8;
 constexpr std::size_t kMaxLaterDeviations = 2;
 // A message that took longer than this is shown with its age.
@@ -34,8 +34,8 @@ std::string LogText(const std::map<Index, Term>& log) {
     runs.push_back(absl::StrCat(
         first, first == last ? "" : absl::StrCat("-", last), ":t", term));
   }
-  if (runs.size() > kMaxLogRuns) {
-    runs.erase(runs.begin() + 1, runs.end() - kMaxLogRuns);
+  if (runs.size() > kMaxLogRanges) {
+    runs.erase(runs.begin() + 1, runs.end() - kMaxLogRanges);
     runs[0] = "...";
   }
   return runs.empty() ? "empty" : absl::StrJoin(runs, " ");
@@ -46,11 +46,11 @@ ReportSection StateSection(std::string title, const ClusterState& nodes) {
                         .table = {{"node", "role", "term", "voted for",
                                    "commit", "log (indexes:term)"}}};
   for (const auto& [name, node] : nodes) {
-    const auto vote = node.votes.find(node.term);
-    section.table.push_back({name, node.down ? "down" : node.role,
-                             absl::StrCat(node.term),
-                             vote == node.votes.end() ? "-" : vote->second,
-                             absl::StrCat(node.commit), LogText(node.log)});
+    const auto vote = node.voted_for_by_term.find(node.term);
+    section.table.push_back(
+        {name, node.down ? "down" : node.role, absl::StrCat(node.term),
+         vote == node.voted_for_by_term.end() ? "-" : vote->second,
+         absl::StrCat(node.commit_index), LogText(node.log)});
   }
   return section;
 }
@@ -78,9 +78,9 @@ std::vector<bool> RoutineMessages(const std::vector<Message>& messages,
       const bool replaces_lost_one =
           messages[before].arrivals_ns.empty() && !message.arrivals_ns.empty();
       routine[i] = !is_first && !replaces_lost_one && last.term == rpc.term &&
-                   last.end() == rpc.end() && last.ok == rpc.ok &&
-                   last.match == rpc.match &&
-                   last.entries.size() >= rpc.entries.size();
+                   last.last_index() == rpc.last_index() && last.ok == rpc.ok &&
+                   last.match_index == rpc.match_index &&
+                   last.entry_terms.size() >= rpc.entry_terms.size();
     }
   }
   return routine;
@@ -95,7 +95,7 @@ class RaftExplainer {
 
   Explanation Explain(MessageIndex end) && {
     const Replay replay = ReplayRaft(history_, protocol_, end);
-    result_.routine = RoutineMessages(messages_, protocol_);
+    result_.is_routine_message = RoutineMessages(messages_, protocol_);
     std::vector<ReportSection>& sections = result_.sections;
     if (replay.deviations.empty()) {
       sections.push_back(
@@ -106,16 +106,16 @@ class RaftExplainer {
                "how entries are applied, or which client gets which result."}});
     } else {
       const Deviation& first = replay.deviations[0];
-      if (first.cause) result_.marked.push_back(*first.cause);
-      result_.marked.push_back(first.evidence);
+      if (first.cause) result_.marked_messages.push_back(*first.cause);
+      result_.marked_messages.push_back(first.evidence);
       sections.push_back(DeviationSection(replay.deviations));
-      sections.push_back(
-          StateSection("Raft: node states before that step", first.before));
+      sections.push_back(StateSection("Raft: node states before that step",
+                                      first.state_before));
       sections.push_back(StepsSection(first));
     }
     sections.push_back(StateSection(
         "Raft: node states at " + TimestampText(messages_[end - 1].ns),
-        replay.last));
+        replay.final_state));
     if (!replay.deviations.empty()) {
       sections.back().paragraphs = {
           "These are the entries that each node has acknowledged or sent. "
@@ -182,8 +182,8 @@ class RaftExplainer {
     for (MessageIndex i = 0; i <= wrong.evidence; ++i) {
       const Message& message = messages_[i];
       const Rpc::Kind kind = protocol_.rpcs[i].kind;
-      const bool shown = !result_.routine[i] && kind != Rpc::kOther &&
-                         kind != Rpc::kCommitLine &&
+      const bool shown = !result_.is_routine_message[i] &&
+                         kind != Rpc::kOther && kind != Rpc::kCommitLine &&
                          kind != Rpc::kClientRequest &&
                          kind != Rpc::kClientResponse;
       const bool is_wrong = i == wrong.evidence;
@@ -249,7 +249,7 @@ class RaftExplainer {
     for (const auto& [kind, name] : kNames) {
       section.table.push_back(
           {std::string(name), protocol_.Has(kind)
-                                  ? protocol_.inferred.at(kind)
+                                  ? protocol_.inferred_formats.at(kind)
                                   : "not found; its rules are not checked"});
     }
     return section;

@@ -13,10 +13,10 @@ namespace wringer::reports::raft {
 struct Explanation {
   std::vector<ReportSection> sections;
   // The cause and the evidence of the first wrong step; sorted.
-  std::vector<MessageIndex> marked;
+  std::vector<MessageIndex> marked_messages;
   // For each message: true for heartbeats, repeated messages, refused client
   // requests, and the responses to these.
-  std::vector<bool> routine;
+  std::vector<bool> is_routine_message;
 };
 
 // Explains the messages before `end`. All parts of the result are empty if the

@@ -123,10 +123,10 @@ bool ReadAppendRequest(RpcFields* fields, Rpc* rpc) {
   rpc->position = {*term, *index};
   if (const Json* entries = fields->Find(Json::Type::kArray, "entries", {""})) {
     for (const Json& entry : entries->items) {
-      rpc->entries.push_back(TermOfEntry(entry));
+      rpc->entry_terms.push_back(TermOfEntry(entry));
     }
   }
-  rpc->commit = fields->Number("commit index", {"commit"});
+  rpc->commit_index = fields->Number("commit index", {"commit"});
   return true;
 }
 
@@ -147,8 +147,9 @@ bool ReadResponse(RpcFields* fields, Rpc* rpc) {
   if (result == nullptr) return false;
   rpc->ok = result->boolean !=
             (fields->Find(Json::Type::kBool, "", {"reject"}) == result);
-  rpc->match = fields->Number("acknowledged index", {"match", "ack", "index"},
-                              {""}, {"conflict", "next", "commit", "prev"});
+  rpc->match_index =
+      fields->Number("acknowledged index", {"match", "ack", "index"}, {""},
+                     {"conflict", "next", "commit", "prev"});
   return true;
 }
 
@@ -277,7 +278,7 @@ Protocol InferProtocol(const std::vector<Message>& messages) {
     if (rpc.kind == Rpc::kOther || rpc.kind > Rpc::kAppendResponse) continue;
     // Optional fields may be missing, so keep the most complete example.
     std::string text = absl::StrCat("`", rpc.type, "` (", used[i], ")");
-    std::string& known = protocol.inferred[rpc.kind];
+    std::string& known = protocol.inferred_formats[rpc.kind];
     if (text.size() > known.size()) known = std::move(text);
   }
   return protocol;
@@ -296,17 +297,20 @@ std::string Describe(const Rpc& rpc) {
     parts.push_back(empty ? "empty log" : "last " + Describe(rpc.position));
   } else if (rpc.kind == Rpc::kAppendRequest) {
     const Index first = rpc.position.index + 1;
-    parts.push_back(rpc.entries.empty() ? "no entries"
-                    : first == rpc.end()
-                        ? absl::StrCat("entry ", first)
-                        : absl::StrCat("entries ", first, "-", rpc.end()));
+    parts.push_back(
+        rpc.entry_terms.empty() ? "no entries"
+        : first == rpc.last_index()
+            ? absl::StrCat("entry ", first)
+            : absl::StrCat("entries ", first, "-", rpc.last_index()));
     if (!empty) parts.back() += " after " + Describe(rpc.position);
-    if (rpc.commit) parts.push_back(absl::StrCat("commit ", *rpc.commit));
+    if (rpc.commit_index)
+      parts.push_back(absl::StrCat("commit ", *rpc.commit_index));
   } else if (rpc.kind == Rpc::kVoteResponse) {
     parts.push_back(rpc.ok ? "granted" : "refused");
   } else if (rpc.kind == Rpc::kAppendResponse) {
     parts.push_back(rpc.ok ? "accepted" : "refused");
-    if (rpc.match) parts.push_back(absl::StrCat("index ", *rpc.match));
+    if (rpc.match_index)
+      parts.push_back(absl::StrCat("index ", *rpc.match_index));
   }
   const std::string name = absl::StrCat("`", rpc.type, "`");
   if (parts.empty()) return name;

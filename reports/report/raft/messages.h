@@ -46,33 +46,35 @@ struct Rpc {
   Kind kind = kOther;
   std::string type{};
   std::optional<Term> term{};  // always set in a request between nodes
-  // The last entry of a candidate, the entry before `entries`, or the entry of
-  // a kCommitLine, whose term is 0 if the line does not name it.
+  // The last entry of a candidate, the entry before `entry_terms`, or the entry
+  // of a kCommitLine, whose term is 0 if the line does not name it.
   Position position{};
-  std::vector<Term> entries{};
-  std::optional<Index> commit{};
-  std::optional<Index> match{};  // the index that a response acknowledges
-  bool ok = false;               // granted, accepted, or served
+  std::vector<Term> entry_terms{};
+  std::optional<Index> commit_index{};
+  std::optional<Index> match_index{};  // the index that a response acknowledges
+  bool ok = false;                     // granted, accepted, or served
   std::optional<std::int64_t> msg_id{};
   std::optional<std::int64_t> in_reply_to{};
 
   // The index of the last entry that an append request covers.
-  Index end() const { return position.index + Index(entries.size()); }
+  Index last_index() const {
+    return position.index + Index(entry_terms.size());
+  }
 };
 
 struct Protocol {
   std::vector<Rpc> rpcs;  // one for each message of the log
   // For each recognized kind of RPC, its type and the fields that were used.
-  std::map<Rpc::Kind, std::string> inferred;
+  std::map<Rpc::Kind, std::string> inferred_formats;
 
-  bool Has(Rpc::Kind kind) const { return inferred.contains(kind); }
+  bool Has(Rpc::Kind kind) const { return inferred_formats.contains(kind); }
 };
 
 // True for "n0", "n1" and so on.
 bool IsNode(Slice name);
 
-// Classifies all messages. `inferred` is empty if they do not look like Raft.
-// Accepts any text.
+// Classifies all messages. `inferred_formats` is empty if they do not look like
+// Raft. Accepts any text.
 Protocol InferProtocol(const std::vector<Message>& messages);
 
 // "`append` (term 3, after entry 4 of term 2, entries 5-6, commit 4)".

@@ -53,8 +53,8 @@ struct NodeTracker {
   std::map<Index, AckedEntry> stored;
   // Accepted requests that ended before the end of the log.
   std::vector<Delivery> short_appends;
-  std::map<Term, Index>
-      max_offered_index;   // the highest index that it may have
+  // The highest index that it may have.
+  std::map<Term, Index> max_offered_index;
   Index durable = 0;       // entries up to here must survive a restart
   Index known_commit = 0;  // the highest that it has been told or set
   MaybeDelivery last_arrival, last_append, newer_term;
@@ -74,14 +74,14 @@ std::string LogEndText(Position last) {
                        : "a log that ends with " + Describe(last);
 }
 
-Position LastOf(const NodeState& node) {
+Position LastLogPosition(const NodeState& node) {
   if (node.log.empty()) return {};
   return {node.log.rbegin()->second, node.log.rbegin()->first};
 }
 
 // True if a log that ends at `last` is less up to date than that of `node`.
 bool IsBehind(Position last, const NodeState& node) {
-  return !node.log.empty() && last < LastOf(node);
+  return !node.log.empty() && last < LastLogPosition(node);
 }
 
 class Replayer {
@@ -162,7 +162,7 @@ class Replayer {
                            .node = name_,
                            .evidence = current_,
                            .text = absl::StrCat(text...),
-                           .before = nodes_});
+                           .state_before = nodes_});
     if (!cause) return;
     deviations_.back().cause = cause->message;
     deviations_.back().cause_ns = cause->ns;
@@ -197,7 +197,7 @@ class Replayer {
   // The entry before the new ones, and the new ones.
   static std::vector<Position> EntriesOf(const Rpc& append) {
     std::vector<Position> all = {append.position};
-    for (const Term term : append.entries) {
+    for (const Term term : append.entry_terms) {
       all.push_back({term, all.back().index + 1});
     }
     return all;
@@ -227,7 +227,7 @@ class Replayer {
     const auto cut = std::find_if(
         appends.rbegin(), appends.rend(), [&](const Delivery& one) {
           return one.message != stored.by.message && one.ns >= stored.by.ns &&
-                 RpcOf(one).end() < index;
+                 RpcOf(one).last_index() < index;
         });
     const std::string crash =
         CrashText(tracker_->crash_ns >= stored.ns, "the entry");
@@ -235,7 +235,8 @@ class Replayer {
       return Report(kKeepEntries, stored.by, text, crash);
     }
     Report(kKeepEntries, *cut, text,
-           " Then it accepted a request that ends at index ", RpcOf(*cut).end(),
+           " Then it accepted a request that ends at index ",
+           RpcOf(*cut).last_index(),
            " and conflicts with nothing: did it delete the later entries?");
   }
 
@@ -271,7 +272,7 @@ class Replayer {
       tracker_->pending[{peer, rpc.kind}].push_back(delivery);
       tracker_->last_append = delivery;
       tracker_->known_commit =
-          std::max(tracker_->known_commit, rpc.commit.value_or(0));
+          std::max(tracker_->known_commit, rpc.commit_index.value_or(0));
       for (const Position entry : EntriesOf(rpc)) {
         if (entry == rpc.position) continue;
         Index& max_offered_index = tracker_->max_offered_index[entry.term];
@@ -311,7 +312,8 @@ class Replayer {
     }
     // If it is unknown what the peer has acknowledged, accuse nobody.
     const Index end =
-        request ? request->end() : rpc.match.value_or(LastOf(*node_).index);
+        request ? request->last_index()
+                : rpc.match_index.value_or(LastLogPosition(*node_).index);
     inputs.match[peer] = std::max(inputs.match[peer], end);
   }
 
@@ -374,7 +376,7 @@ class Replayer {
   void Vote(Term term, const std::string& candidate,
             const MaybeDelivery& request) {
     const std::string& first =
-        node_->votes.try_emplace(term, candidate).first->second;
+        node_->voted_for_by_term.try_emplace(term, candidate).first->second;
     if (first == candidate) return;
     Report(kVoteOnce, request, "votes for ", candidate, " in term ", term,
            ", although it has already voted for ", first, " in that term.",
@@ -390,10 +392,10 @@ class Replayer {
     if (rpc.term < node_->term) return;
     const bool is_new = rpc.term > node_->term;
     if (is_new && IsBehind(rpc.position, *node_) && !has_snapshots_) {
-      ReportLoss(
-          LastOf(*node_).index,
-          absl::StrCat("starts an election with ", LogEndText(rpc.position),
-                       ", but it should have ", Describe(LastOf(*node_)), "."));
+      ReportLoss(LastLogPosition(*node_).index,
+                 absl::StrCat("starts an election with ",
+                              LogEndText(rpc.position), ", but it should have ",
+                              Describe(LastLogPosition(*node_)), "."));
     }
     AdvanceTerm(*rpc.term);
     Vote(*rpc.term, name_, kNoCause);
@@ -448,7 +450,7 @@ class Replayer {
     if (rpc.position.term < 1 && !initial_commit_) {
       initial_commit_ = rpc.position.index;
     }
-    if (rpc.commit) OnLeaderCommit(*rpc.commit);
+    if (rpc.commit_index) OnLeaderCommit(*rpc.commit_index);
   }
 
   // Returns the request that `response` answers, and drops those that the node
@@ -464,8 +466,9 @@ class Replayer {
       if (response.in_reply_to) return request.msg_id == response.in_reply_to;
       if (!response.ok) return !IsOverdue(one);
       return response.term.value_or(*request.term) == request.term &&
-             (response.match ? response.match == request.end()
-                             : !IsOverdue(one));
+             (response.match_index
+                  ? response.match_index == request.last_index()
+                  : !IsOverdue(one));
     };
     auto found = absl::c_find_if(pending, fits);
     if (found == pending.end()) {
@@ -511,10 +514,10 @@ class Replayer {
   void OnVoteGranted(const Rpc& request, const Delivery& delivery) {
     const std::string& candidate = messages_[current_].to;
     if (IsBehind(request.position, *node_)) {
-      const auto stored = tracker_->stored.find(LastOf(*node_).index);
+      const auto stored = tracker_->stored.find(LastLogPosition(*node_).index);
       Report(kVoteUpToDate, delivery, "votes for ", candidate, ", which has ",
              LogEndText(request.position), ", although its own log has ",
-             Describe(LastOf(*node_)), ".",
+             Describe(LastLogPosition(*node_)), ".",
              CrashText(stored != tracker_->stored.end() &&
                            tracker_->crash_ns >= stored->second.ns,
                        "that entry"));
@@ -554,12 +557,13 @@ class Replayer {
         TermAt(leader_log, previous.index) == previous.term) {
       node_->log.insert(leader_log.begin(), leader_log.find(previous.index));
     }
-    if (request.end() < LastOf(*node_).index) {
+    if (request.last_index() < LastLogPosition(*node_).index) {
       tracker_->short_appends.push_back(delivery);
     }
-    tracker_->durable = std::max(tracker_->durable, request.end());
-    node_->commit = std::max(
-        node_->commit, std::min(request.commit.value_or(0), request.end()));
+    tracker_->durable = std::max(tracker_->durable, request.last_index());
+    node_->commit_index = std::max(
+        node_->commit_index,
+        std::min(request.commit_index.value_or(0), request.last_index()));
     if (request.term >= node_->term) node_->role = "follower";
   }
 
@@ -610,7 +614,7 @@ class Replayer {
     }
     tracker_->known_commit = std::max(known, index);
     tracker_->durable = std::max(tracker_->durable, index);
-    node_->commit = std::max(node_->commit, index);
+    node_->commit_index = std::max(node_->commit_index, index);
   }
 
   void OnFollowerCommit(Position entry) {
@@ -627,7 +631,7 @@ class Replayer {
                             "replace its own?"
                           : "");
     }
-    node_->commit = std::max(node_->commit, entry.index);
+    node_->commit_index = std::max(node_->commit_index, entry.index);
   }
 
   void OnClientResponse(const Rpc& response) {

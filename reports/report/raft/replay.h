@@ -21,10 +21,11 @@ namespace wringer::reports::raft {
 struct NodeState {
   std::string role = "follower";
   bool down = false;
-  Term term = 0;                      // the highest that it has sent
-  std::map<Term, std::string> votes;  // the candidate that it voted for
-  std::map<Index, Term> log;          // may have gaps
-  Index commit = 0;
+  Term term = 0;  // the highest that it has sent
+  // The candidate that it voted for.
+  std::map<Term, std::string> voted_for_by_term;
+  std::map<Index, Term> log;  // may have gaps
+  Index commit_index = 0;
 };
 
 using ClusterState = std::map<std::string, NodeState>;
@@ -57,12 +58,12 @@ struct Deviation {
   // The message that the node handled wrongly, and when it arrived.
   std::optional<MessageIndex> cause{};
   std::int64_t cause_ns = 0;
-  ClusterState before{};
+  ClusterState state_before{};
 };
 
 struct Replay {
   std::vector<Deviation> deviations;  // the first of each rule, by time
-  ClusterState last;
+  ClusterState final_state;
 };
 
 // Replays the messages before `end`. `protocol` describes those of `history`.

@@ -47,7 +47,7 @@ std::string LabelOf(const std::string& toml) {
 }
 
 // The value as typed after --set: with quotes only where they are needed.
-std::string TypedValue(const std::string& toml) {
+std::string CommandLineValue(const std::string& toml) {
   const std::string label = LabelOf(toml);
   const bool quoted = toml.front() == '"';
   const bool plain =
@@ -65,7 +65,7 @@ std::string TypedValue(const std::string& toml) {
 
 // The part of a cell's name that describes one value. Adds the key if the
 // value alone is unclear.
-std::string WordOf(const std::string& key, const std::string& label) {
+std::string CellNamePart(const std::string& key, const std::string& label) {
   const std::string last = key.substr(key.rfind('.') + 1);
   if (label == "yes") return last;
   if (label == "no") return absl::StrCat("no ", last);
@@ -161,11 +161,11 @@ class MatrixMaker {
     for (std::size_t i = 0; i < axes_.size(); ++i) {
       cell.labels.push_back(LabelOf(cell.values[i]));
       cell.settings.push_back(
-          absl::StrCat(axes_[i].key, "=", TypedValue(cell.values[i])));
+          absl::StrCat(axes_[i].key, "=", CommandLineValue(cell.values[i])));
     }
-    ParseResult read = Load(options_.scenario, cell.settings);
+    ParseResult read = LoadScenarioFile(options_.scenario, cell.settings);
     if (!read.ok()) {
-      matrix_.left_out.push_back(absl::StrCat(
+      matrix_.invalid_combinations.push_back(absl::StrCat(
           NameOfCell(matrix_.axes, cell.labels), ": ", FirstError(read)));
       return;
     }
@@ -214,7 +214,7 @@ absl::Status CheckValues(const std::vector<Axis>& axes,
           [&](const DesignCell& cell) { return cell.values[i] == value; });
       if (runs) continue;
       const std::string setting =
-          absl::StrCat(axes[i].key, "=", TypedValue(value));
+          absl::StrCat(axes[i].key, "=", CommandLineValue(value));
       const ParseResult alone =
           ParseScenario("format = 1\nname = \"one value\"\n", "--axis",
                         {.settings = {setting}});
@@ -227,7 +227,7 @@ absl::Status CheckValues(const std::vector<Axis>& axes,
 }
 
 // A design that a required step cannot hit would win by default.
-absl::Status CheckSteps(const DesignMatrix& matrix) {
+absl::Status CheckRequiredSteps(const DesignMatrix& matrix) {
   for (const DesignCell& cell : matrix.cells) {
     if (HasRoles(cell.scenario)) continue;
     for (FaultSpec step : cell.scenario.faults.timeline) {
@@ -299,10 +299,10 @@ absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
   DesignMatrix matrix =
       MatrixMaker(WithServerTuning(options, axes, base), axes).Make();
   WR_RETURN_IF_ERROR(CheckValues(axes, matrix, base));
-  WR_RETURN_IF_ERROR(CheckSteps(matrix));
+  WR_RETURN_IF_ERROR(CheckRequiredSteps(matrix));
   if (matrix.cells.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("none of these designs can run: ", matrix.left_out[0]));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "none of these designs can run: ", matrix.invalid_combinations[0]));
   }
   // The baseline of the file is valid only for the axes of the file.
   if (options.axes.empty() && base.matrix) {
@@ -334,7 +334,7 @@ std::string NameOfCell(const std::vector<std::string>& axes,
                        const std::vector<std::string>& labels) {
   std::vector<std::string> words;
   for (std::size_t i = 0; i < labels.size(); ++i) {
-    words.push_back(WordOf(axes[i], labels[i]));
+    words.push_back(CellNamePart(axes[i], labels[i]));
   }
   return absl::StrJoin(words, ", ");
 }

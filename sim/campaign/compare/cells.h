@@ -26,7 +26,7 @@ struct DesignMatrix {
   std::vector<std::string> axes;  // the key of each axis
   std::vector<DesignCell> cells;  // the last axis varies fastest
   // Invalid combinations with the reason: "quorum, raft: why".
-  std::vector<std::string> left_out;
+  std::vector<std::string> invalid_combinations;
   // The distinct warnings that apply to all designs with some setting.
   std::vector<settings::Diagnostic> warnings;
   std::size_t baseline = 0;  // index in cells

@@ -81,7 +81,7 @@ void MeasureCosts(const RunMetrics& metrics, ComparedRun* run) {
   const auto set = [run](Measure measure, std::int64_t value) {
     run->values[std::size_t(measure)] = value;
   };
-  const LoadWork& load = metrics.load;
+  const LoadCounters& load = metrics.load;
   set(Measure::kMessages,
       PerOperation(load.messages, load.operations, kThousand));
   set(Measure::kNetwork, PerOperation(load.message_bytes, load.operations, 1));
@@ -106,7 +106,7 @@ void MeasureCosts(const RunMetrics& metrics, ComparedRun* run) {
 
 // Splits the bytes that were written to files between the storage engines and
 // the replicated logs. Without such a log, the engine keeps its own journal.
-void SplitAmplification(const SystemTraits& traits, const LoadWork& load,
+void SplitAmplification(const SystemTraits& traits, const LoadCounters& load,
                         ComparedRun* run) {
   if (!traits.white_box) return;
   const std::uint64_t engine =
@@ -119,13 +119,13 @@ void SplitAmplification(const SystemTraits& traits, const LoadWork& load,
 }
 
 // The utilization of a resource is that of its busiest instance.
-void MeasureUtilization(const SystemTraits& traits, const LoadWork& load,
+void MeasureUtilization(const SystemTraits& traits, const LoadCounters& load,
                         ComparedRun* run) {
   constexpr Measure kOfResource[] = {
       Measure::kCpuBusy,          Measure::kDiskBusy,
       Measure::kNetworkBusy,      Measure::kEngineReadsBusy,
       Measure::kEngineWritesBusy, Measure::kSyncsBusy};
-  for (const auto& [instance, busy] : load.busy) {
+  for (const auto& [instance, busy] : load.busy_time) {
     const Resource resource = instance.first;
     // The code of other systems takes no simulated time.
     if (resource == Resource::kCpu && !traits.white_box) continue;
@@ -133,8 +133,9 @@ void MeasureUtilization(const SystemTraits& traits, const LoadWork& load,
     std::int64_t& most =
         run->values[std::size_t(kOfResource[std::size_t(resource)])];
     most = std::max(
-        most, PerOperation(std::uint64_t(std::clamp<Nanos>(busy, 0, load.time)),
-                           std::uint64_t(load.time), kMillion));
+        most,
+        PerOperation(std::uint64_t(std::clamp<Nanos>(busy, 0, load.elapsed)),
+                     std::uint64_t(load.elapsed), kMillion));
   }
 }
 
@@ -173,7 +174,7 @@ std::int64_t ElectionTime(const RunResult& result) {
 
 // False for a masked fault, and for a pause or slow disk that could make no
 // server seem dead.
-bool CountsAsTried(const LedgerEntry& entry) {
+bool CountsAsTestedFault(const LedgerEntry& entry) {
   constexpr Nanos kMinStall = 10 * kMillisecond;
   const FaultKind kind = entry.fault.kind;
   if (kind != FaultKind::kPause && kind != FaultKind::kSlowDisk) {
@@ -187,8 +188,8 @@ bool CountsAsTried(const LedgerEntry& entry) {
 void CountFaults(const RunResult& result, ComparedRun* run) {
   std::string hits;
   for (const LedgerEntry& entry : result.ledger.entries()) {
-    if (entry.fired && CountsAsTried(entry)) {
-      run->kinds_fired |= BitOf(entry.fault.kind);
+    if (entry.fired && CountsAsTestedFault(entry)) {
+      run->fired_fault_kinds |= FaultKindBit(entry.fault.kind);
     }
     ++run->faults_planned;
     run->faults_effective +=
@@ -196,7 +197,7 @@ void CountFaults(const RunResult& result, ComparedRun* run) {
     absl::StrAppend(&hits, entry.fault.id, " ", entry.target, " ",
                     entry.fired_at, "\n");
   }
-  run->faults_hash = Hash64(hits);
+  run->fault_targets_hash = Hash64(hits);
 }
 
 // The scenario as far as it says what its user needs. The other entries of
@@ -217,7 +218,7 @@ std::string TextOf(const JudgedRun& run, const Violation& violation) {
 // Returns a failure that rules out any design: a guarantee of the design itself
 // is broken, or the run exceeded its limits. Returns "" if there is none.
 // `run`: judged without [expect].
-std::string DefectOf(const JudgedRun& run) {
+std::string DisqualifyingFailure(const JudgedRun& run) {
   for (const Violation& broken : run.verdict.violations) {
     const Rule rule = broken.rule;
     // The first three are in ComparedRun::dead. A lock without fencing tokens
@@ -232,10 +233,10 @@ std::string DefectOf(const JudgedRun& run) {
                           !TraitsOf(run.scenario).white_box;
     if (!broken.waived && !no_bug && !measured) return TextOf(run, broken);
   }
-  if (run.result.end == RunEnd::kEventLimit) {
+  if (run.result.end_reason == RunEnd::kEventLimit) {
     return "the run exceeded its event limit";
   }
-  const std::vector<NodeId>& refusing = run.result.refusing;
+  const std::vector<NodeId>& refusing = run.result.halted_by_corruption;
   if (!refusing.empty() && !TraitsOf(run.scenario).syncs_its_store) {
     return absl::StrCat(NodeName(refusing[0]),
                         " stopped permanently: its storage engine never syncs");
@@ -245,7 +246,7 @@ std::string DefectOf(const JudgedRun& run) {
 
 // Notes a guarantee or limit of [expect] that the run broke, or else one that
 // it could not decide.
-void NoteUnmet(const JudgedRun& run, ComparedRun* compared) {
+void RecordUnmetRequirement(const JudgedRun& run, ComparedRun* compared) {
   for (const Violation& broken : run.verdict.violations) {
     const bool limit = Info(broken.rule).kind == RuleKind::kExpectation;
     const bool told = !compared->defect.empty() || !compared->dead.empty();
@@ -267,7 +268,7 @@ void NoteUnmet(const JudgedRun& run, ComparedRun* compared) {
         result.rule == Rule::kFaultsAreSeen) {
       const reports::VerdictLine line = ServiceLevelLine(run, result);
       compared->unmet_expectation = absl::StrCat(line.name, ": ", line.text);
-      compared->unmeasured =
+      compared->expectation_unmeasured =
           run.verdict.service_level.unmeasured.contains(result.rule);
       return;
     }
@@ -281,7 +282,7 @@ void FillVerdicts(const Scenario& scenario, const RunResult& result,
   Scenario plain = scenario;
   plain.expect = {};
   const Verdict by_design = Judge(plain, result);
-  run->defect = DefectOf({plain, result, by_design});
+  run->defect = DisqualifyingFailure({plain, result, by_design});
   run->dead = WhyNotRecovered({plain, result, by_design});
   for (const std::size_t step : by_design.missed_steps) {
     absl::StrAppend(&run->missed_steps, run->missed_steps.empty() ? "" : ",",
@@ -289,7 +290,7 @@ void FillVerdicts(const Scenario& scenario, const RunResult& result,
   }
   const Scenario needs = WithRequirementsOnly(scenario);
   if (needs.expect == plain.expect) return;
-  NoteUnmet({needs, result, Judge(needs, result)}, run);
+  RecordUnmetRequirement({needs, result, Judge(needs, result)}, run);
 }
 
 // Measures availability from `steady_from` to `clients_end`. With several
@@ -298,16 +299,16 @@ void MeasureAvailability(const Streams& streams, Nanos steady_from,
                          Nanos clients_end, ComparedRun* run) {
   for (const reports::StreamAvailability& stream : streams.all()) {
     const reports::ServiceAvailability& service = stream.service;
-    std::int64_t& served =
-        run->values[std::size_t(stream.reads ? Measure::kReadAvailability
-                                             : Measure::kWriteAvailability)];
-    reports::Interval asked = service.asked();
+    std::int64_t& served = run->values[std::size_t(
+        stream.is_read_stream ? Measure::kReadAvailability
+                              : Measure::kWriteAvailability)];
+    reports::Interval asked = service.load_interval();
     asked.to_ns = std::max(asked.from_ns, std::min(asked.to_ns, clients_end));
     if (steady_from < asked.to_ns) {
       asked.from_ns = std::max(asked.from_ns, steady_from);
     }
     const std::int64_t share =
-        service.Available(asked).value_or(service.TimeServed(asked));
+        service.AvailabilityPpm(asked).value_or(service.TimeServedPpm(asked));
     served = served == kNoValue ? share : std::min(served, share);
   }
 }
@@ -326,8 +327,8 @@ void MeasureOutages(const RunResult& result, Nanos clients_end,
   if (const auto reads =
           LongestOutageOf(result, streams, /*reads=*/true, steady_from)) {
     const Nanos length = reads->time.length();
-    run->reads_blocked =
-        reads->blocked >= std::max(length, steady_from) + kNoticeable;
+    run->reads_blocked = reads->longest_blocked_time >=
+                         std::max(length, steady_from) + kNoticeable;
     if (run->reads_blocked) {
       run->values[std::size_t(Measure::kReadAvailability)] = kNoValue;
     } else {
@@ -340,10 +341,10 @@ void MeasureOutages(const RunResult& result, Nanos clients_end,
   }
   // Clients go on for a while if the load ends during an outage.
   const Streams seen(result,
-                     std::max(result.load_ended, result.liveness.healed));
+                     std::max(result.load_ended, result.liveness.healed_at));
   for (const reports::StreamAvailability& stream : seen.all()) {
     run->ends_in_outage |=
-        !stream.reads && OutageUntil(stream.service, seen.end());
+        !stream.is_read_stream && OutageUntil(stream.service, seen.end());
   }
 }
 
@@ -406,11 +407,11 @@ template <typename Run, typename Coder>
 void EncodeOrDecodeFields(Run& run, Coder* coder) {
   for (auto* number :
        {&run.seed, &run.digest, &run.faults_planned, &run.faults_effective,
-        &run.faults_hash, &run.kinds_fired}) {
+        &run.fault_targets_hash, &run.fired_fault_kinds}) {
     coder->Number(*number);
   }
   for (auto* flag :
-       {&run.unmeasured, &run.ends_in_outage, &run.reads_blocked}) {
+       {&run.expectation_unmeasured, &run.ends_in_outage, &run.reads_blocked}) {
     coder->Number(*flag);
   }
   for (auto& state : run.guarantees) coder->Number(state);
@@ -440,7 +441,7 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
   run.values.fill(kNoValue);
   RunOptions options;
   options.seed = seed;
-  options.stacks = stacks;
+  options.stack_cache = stacks;
   options.measures_usage = true;
   const auto result = Run(scenario, options);
   if (!result.ok()) {
@@ -457,19 +458,19 @@ ComparedRun MeasureDesign(const Scenario& scenario, std::uint64_t seed,
   MeasureOutages(*result, clients_end, &run);
   run.timeline = reports::MeasureTimeline(result->history, result->load_ended);
   reports::MeasureHistory(result->history, /*from_ns=*/0, clients_end,
-                          TopologyOf(scenario) != nullptr ? kRegions : 0,
+                          TopologyOf(scenario) != nullptr ? kRegionCount : 0,
                           &run.values);
   MeasureCosts(result->metrics, &run);
   SplitAmplification(TraitsOf(scenario), result->metrics.load, &run);
   MeasureUtilization(TraitsOf(scenario), result->metrics.load, &run);
-  run.values[std::size_t(Measure::kElection)] = ElectionTime(*result);
-  run.values[std::size_t(Measure::kCatchUp)] =
+  run.values[std::size_t(Measure::kElectionTime)] = ElectionTime(*result);
+  run.values[std::size_t(Measure::kCatchUpTime)] =
       result->metrics.catch_up_time.value_or(kNoValue);
   if (const auto& lost = result->metrics.lost_to_conflicts) {
     run.values[std::size_t(Measure::kConflicts)] =
         static_cast<std::int64_t>(*lost);
   }
-  run.values[std::size_t(Measure::kSettleTime)] =
+  run.values[std::size_t(Measure::kConvergenceTime)] =
       result->converged_after.value_or(kNoValue);
   CountFaults(*result, &run);
   return run;

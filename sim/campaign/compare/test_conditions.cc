@@ -59,7 +59,7 @@ std::string MixText(const std::vector<DesignCell>& cells) {
 }
 
 // "1-2 84ms, 1-3 158ms, 2-3 226ms".
-std::string RoundTrips(const Topology& regions) {
+std::string RoundTripTimesText(const Topology& regions) {
   return absl::StrCat("1-2 ", settings::DurationText(regions.round_trip[0]),
                       ", 1-3 ", settings::DurationText(regions.round_trip[1]),
                       ", 2-3 ", settings::DurationText(regions.round_trip[2]));
@@ -78,7 +78,7 @@ std::string FaultsText(const Kinds& kinds, bool random) {
 }
 
 // True if `expect` has entries that a comparison ignores.
-bool IsPartlyIgnored(const ExpectSpec& expect) {
+bool HasIgnoredExpectations(const ExpectSpec& expect) {
   return expect.violation || !expect.marks.empty() || !expect.survives ||
          expect.lost_acks > 0u;
 }
@@ -86,12 +86,12 @@ bool IsPartlyIgnored(const ExpectSpec& expect) {
 // True if a healthy node was late in some run.
 bool HadStall(std::uint64_t kinds_fired) {
   using enum FaultKind;
-  return (kinds_fired & (BitOf(kPause) | BitOf(kSlowDisk))) != 0;
+  return (kinds_fired & (FaultKindBit(kPause) | FaultKindBit(kSlowDisk))) != 0;
 }
 
 // Names the common accidents that the scenario does not try. Only the kinds
 // listed below count as a try; for example, a slow disk is not "a wrong clock".
-std::string NotTried(std::uint64_t kinds_fired) {
+std::string UntestedFaultsText(std::uint64_t kinds_fired) {
   using enum FaultKind;
   std::vector<std::string> missing;
   for (const std::vector<FaultKind>& named :
@@ -101,9 +101,9 @@ std::string NotTried(std::uint64_t kinds_fired) {
         {kClockStep, kClockDrift, kClockFreeze},
         {kWipe}}) {
     const bool tried = absl::c_any_of(named, [&](FaultKind kind) {
-      return (kinds_fired & BitOf(kind)) != 0;
+      return (kinds_fired & FaultKindBit(kind)) != 0;
     });
-    if (!tried) missing.push_back(TextOf(InfoOf(named[0]).breaks));
+    if (!tried) missing.push_back(TextOf(InfoOf(named[0]).fault_class));
   }
   if (!HadStall(kinds_fired)) missing.push_back("a pause or a slow disk");
   return absl::StrJoin(missing, ", ");
@@ -111,12 +111,12 @@ std::string NotTried(std::uint64_t kinds_fired) {
 
 }  // namespace
 
-std::string ConditionsOf(const std::vector<DesignCell>& cells,
-                         std::uint64_t kinds_fired) {
+std::string TestConditionsSummary(const std::vector<DesignCell>& cells,
+                                  std::uint64_t kinds_fired) {
   std::vector<Slice> kinds;
   for (std::size_t i = 0; i < std::size(kFaultKinds); ++i) {
     const auto kind = static_cast<FaultKind>(i);
-    if ((kinds_fired & BitOf(kind)) != 0 && kind != FaultKind::kHeal) {
+    if ((kinds_fired & FaultKindBit(kind)) != 0 && kind != FaultKind::kHeal) {
       kinds.push_back(NameOf(kind));
     }
   }
@@ -135,7 +135,7 @@ std::string ConditionsOf(const std::vector<DesignCell>& cells,
       ", workload.protocol=", CommonValue(cells, "workload.protocol"), ".");
 }
 
-bool IsLoad(Slice key) {
+bool IsTestConditionKey(Slice key) {
   // These keys belong to the design. workload.protocol is not among them: it
   // changes the load, because Redis clients send several requests at once.
   for (const char* design :
@@ -181,15 +181,15 @@ std::vector<std::string> DescribeTestConditions(
                         : "Faults of the first column (the others differ): ",
                    FaultsText(kinds, random), ".")};
   if (const Topology* regions = TopologyOf(cells[0].scenario)) {
-    lines.push_back(absl::StrCat("Regions 1, 2 and 3: ", regions->places,
-                                 ". Median round trips: ", RoundTrips(*regions),
-                                 " (Azure, April 2024)."));
+    lines.push_back(absl::StrCat(
+        "Regions 1, 2 and 3: ", regions->locations, ". Median round trips: ",
+        RoundTripTimesText(*regions), " (Azure, April 2024)."));
   }
-  const std::string missing = NotTried(kinds_fired);
+  const std::string missing = UntestedFaultsText(kinds_fired);
   if (!missing.empty()) {
     lines.push_back(absl::StrCat("Not tested: ", missing, "."));
   }
-  if (IsPartlyIgnored(cells[0].scenario.expect)) {
+  if (HasIgnoredExpectations(cells[0].scenario.expect)) {
     lines.push_back(
         "The [expect] keys violation, also, marks and survives are ignored. "
         "Use --where to allow lost writes.");

@@ -17,10 +17,10 @@ namespace wringer::sim {
 // the clients, the faults, the clocks, or the run (its length, for example).
 // Returns false for all other settings. These include how clients use the
 // database, such as their read level or their timeout.
-bool IsLoad(Slice key);
+bool IsTestConditionKey(Slice key);
 
-// The bit of `kind` in ComparedRun::kinds_fired.
-inline std::uint64_t BitOf(FaultKind kind) {
+// The bit of `kind` in ComparedRun::fired_fault_kinds.
+inline std::uint64_t FaultKindBit(FaultKind kind) {
   return std::uint64_t{1} << static_cast<int>(kind);
 }
 
@@ -33,8 +33,8 @@ std::vector<std::string> DescribeTestConditions(
     const std::vector<DesignCell>& cells, std::uint64_t kinds_fired);
 
 // The short form: "Faults: crash, link. Settings: ..."
-std::string ConditionsOf(const std::vector<DesignCell>& cells,
-                         std::uint64_t kinds_fired);
+std::string TestConditionsSummary(const std::vector<DesignCell>& cells,
+                                  std::uint64_t kinds_fired);
 
 }  // namespace wringer::sim
 

@@ -25,7 +25,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::int64_t kCollectInterval = 1'000'000'000;
-constexpr timespec kPartPause = {0, 50'000'000};
+constexpr timespec kPartPollInterval = {0, 50'000'000};
 
 // A child program that runs in the background and ends with this process.
 class BackgroundProgram {
@@ -57,7 +57,8 @@ void BackgroundProgram::Start(const std::vector<std::string>& words,
   const int out =
       ::open(log.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
   if (out >= 0) ::dup2(out, STDERR_FILENO);
-  posix::ExecProgram({.words = words, .folder = "", .capture = false}, out);
+  posix::ExecProgram(
+      {.argv = words, .working_dir = "", .capture_stdout = false}, out);
 }
 
 bool BackgroundProgram::Running() {
@@ -88,7 +89,7 @@ void CancelJobs(const std::string& log) {
   }
   if (!id.empty()) {
     posix::RunProgram(
-        {.words = {"scancel", id}, .folder = "", .capture = true});
+        {.argv = {"scancel", id}, .working_dir = "", .capture_stdout = true});
   }
 }
 
@@ -99,46 +100,47 @@ PartRunner::PartRunner(PartRunnerOptions options, Campaign* campaign,
     : options_(std::move(options)), campaign_(campaign), results_(*results) {}
 
 absl::Status PartRunner::Run(const Campaign::OnRecord& on_record,
-                             const OnParts& tick, const KeepGoing& keep_going) {
-  const bool slurm = options_.starter == PartLauncher::kSlurm;
+                             const ProgressCallback& tick,
+                             const KeepGoing& keep_going) {
+  const bool slurm = options_.launcher == PartLauncher::kSlurm;
   WR_RETURN_IF_ERROR(Prepare());
-  const std::vector<Start> starts = LaunchCommands();
+  const std::vector<LaunchCommand> starts = LaunchCommands();
   BackgroundProgram program;
   std::size_t next = 0;
   std::int64_t collected_ns = HostNanos();
   while (keep_going()) {
-    const std::size_t missing = Missing().size();
+    const std::size_t missing = UnfinishedParts().size();
     tick(options_.parts - missing);
     // `sbatch --wait` notices late that its jobs have ended.
     if (slurm && missing == 0) break;
     if (!program.Running()) {
       if (next == starts.size()) break;
-      program.Start(starts[next].words, starts[next].log);
+      program.Start(starts[next].argv, starts[next].log);
       ++next;
     }
-    ::nanosleep(&kPartPause, nullptr);
+    ::nanosleep(&kPartPollInterval, nullptr);
     if (HostNanos() - collected_ns >= kCollectInterval) {
-      WR_RETURN_IF_ERROR(campaign_->Collect(on_record));
+      WR_RETURN_IF_ERROR(campaign_->LoadNewRecords(on_record));
       collected_ns = HostNanos();
     }
   }
   program.Stop();
   if (slurm && !keep_going()) CancelJobs(starts[0].log);
-  return campaign_->Collect(on_record);
+  return campaign_->LoadNewRecords(on_record);
 }
 
-std::vector<Part> PartRunner::Missing() const {
+std::vector<Part> PartRunner::UnfinishedParts() const {
   std::vector<Part> missing;
   std::error_code error;
-  for (const Part& part : All()) {
-    if (!std::filesystem::exists(results_.EndPath(part), error)) {
+  for (const Part& part : AllParts()) {
+    if (!std::filesystem::exists(results_.CompletionMarkerPath(part), error)) {
       missing.push_back(part);
     }
   }
   return missing;
 }
 
-std::vector<Part> PartRunner::All() const {
+std::vector<Part> PartRunner::AllParts() const {
   std::vector<Part> all;
   for (std::uint64_t k = 1; k <= options_.parts; ++k) {
     all.push_back({k, options_.parts});
@@ -151,8 +153,8 @@ std::vector<Part> PartRunner::All() const {
 // with no missing runs ends at once.
 absl::Status PartRunner::Prepare() const {
   std::error_code error;
-  for (const Part& part : All()) {
-    std::filesystem::remove(results_.EndPath(part), error);
+  for (const Part& part : AllParts()) {
+    std::filesystem::remove(results_.CompletionMarkerPath(part), error);
   }
   std::filesystem::create_directory(results_.File("logs"), error);
   if (!error) return absl::OkStatus();
@@ -160,10 +162,10 @@ absl::Status PartRunner::Prepare() const {
       "cannot create \"", results_.File("logs"), "\": ", error.message()));
 }
 
-std::vector<PartRunner::Start> PartRunner::LaunchCommands() const {
-  if (options_.starter == PartLauncher::kSlurm) return {SlurmCommand()};
-  if (options_.starter == PartLauncher::kParallel) return {ParallelCommand()};
-  std::vector<Start> starts;
+std::vector<PartRunner::LaunchCommand> PartRunner::LaunchCommands() const {
+  if (options_.launcher == PartLauncher::kSlurm) return {SlurmCommand()};
+  if (options_.launcher == PartLauncher::kParallel) return {ParallelCommand()};
+  std::vector<LaunchCommand> starts;
   for (std::uint64_t k = 1; k <= options_.parts; ++k) {
     const std::string number = absl::StrCat(k);
     starts.push_back(
@@ -176,7 +178,7 @@ std::vector<PartRunner::Start> PartRunner::LaunchCommands() const {
 
 // Slurm gives a part one CPU per worker. If a machine fails, Slurm restarts
 // the part on another machine.
-PartRunner::Start PartRunner::SlurmCommand() const {
+PartRunner::LaunchCommand PartRunner::SlurmCommand() const {
   const int workers = std::max(1, options_.workers);
   return {{"sbatch", "--wait", "--parsable", "--requeue", "--job-name=wringer",
            "--open-mode=append", absl::StrCat("--array=1-", options_.parts),
@@ -188,7 +190,7 @@ PartRunner::Start PartRunner::SlurmCommand() const {
 }
 
 // GNU parallel starts a part again on another host if it fails.
-PartRunner::Start PartRunner::ParallelCommand() const {
+PartRunner::LaunchCommand PartRunner::ParallelCommand() const {
   const int workers = std::max(1, options_.workers);
   std::vector<std::string> words = {
       "parallel",  "--tag",

@@ -26,7 +26,7 @@ enum class PartLauncher : std::uint8_t {
 };
 
 struct PartRunnerOptions {
-  PartLauncher starter = PartLauncher::kLocal;
+  PartLauncher launcher = PartLauncher::kLocal;
   std::uint64_t parts = 1;
   std::string hosts;  // a file of hosts for GNU parallel; empty: this machine
   int workers = 0;    // worker processes per part; 0: the default
@@ -41,7 +41,7 @@ class PartRunner {
   using KeepGoing = std::function<bool()>;
   // Called about twenty times a second with the number of parts that have
   // ended.
-  using OnParts = std::function<void(std::uint64_t ended)>;
+  using ProgressCallback = std::function<void(std::uint64_t ended)>;
 
   // REQUIRES: campaign->Resume() was called. Pointers must outlive the runner.
   PartRunner(PartRunnerOptions options, Campaign* campaign,
@@ -50,25 +50,25 @@ class PartRunner {
   // Blocks until the programs that run the parts have ended, or `keep_going`
   // returns false. A part may have failed even if the result is OK: see
   // Missing. Returns kUnavailable on an I/O error, and the errors of
-  // Campaign::Collect.
-  absl::Status Run(const Campaign::OnRecord& on_record, const OnParts& tick,
-                   const KeepGoing& keep_going);
+  // Campaign::LoadNewRecords.
+  absl::Status Run(const Campaign::OnRecord& on_record,
+                   const ProgressCallback& tick, const KeepGoing& keep_going);
 
   // The parts that have not ended.
-  std::vector<Part> Missing() const;
+  std::vector<Part> UnfinishedParts() const;
 
  private:
   // A program that starts one or more parts, and the file for its output.
-  struct Start {
-    std::vector<std::string> words;
+  struct LaunchCommand {
+    std::vector<std::string> argv;
     std::string log;
   };
 
-  std::vector<Part> All() const;
+  std::vector<Part> AllParts() const;
   absl::Status Prepare() const;
-  std::vector<Start> LaunchCommands() const;
-  Start SlurmCommand() const;
-  Start ParallelCommand() const;
+  std::vector<LaunchCommand> LaunchCommands() const;
+  LaunchCommand SlurmCommand() const;
+  LaunchCommand ParallelCommand() const;
 
   const PartRunnerOptions options_;
   Campaign* const campaign_;

@@ -27,12 +27,12 @@ using reports::JsonWriter;
 using reports::EscapeMarkdown;
 
 // GitHub refuses a job summary of more than 1 MiB.
-constexpr std::size_t kMarkdownFailures = 50;
+constexpr std::size_t kMaxMarkdownFailures = 50;
 
 void WriteBuckets(const SweepOutcome& o, JsonWriter* json) {
   json->Key("buckets").Array();
   for (const SweepFailure& failure : o.failures) {
-    const Bucket& bucket = *failure.bucket;
+    const FailureBucket& bucket = *failure.bucket;
     const FailureExample& best = bucket.examples[0];
     json->Object()
         .Field("name", failure.name)
@@ -42,14 +42,16 @@ void WriteBuckets(const SweepOutcome& o, JsonWriter* json) {
     json->Field("count", bucket.count).Field("scenario", best.scenario);
     json->Field("seed", SeedText(best.seed)).Key("digest").Hex(best.digest);
     json->Field("summary", best.summary).Field("headline", failure.headline);
-    json->Field("directory", failure.directory).Field("repro", failure.replay);
+    json->Field("directory", failure.directory)
+        .Field("repro", failure.replay_command);
     json->Key("examples").Array();
     for (const FailureExample& example : bucket.examples) {
       json->Object().Field("scenario", example.scenario);
       json->Field("seed", SeedText(example.seed))
           .Field("severity", example.severity);
       json->Field("summary", example.summary);
-      json->Field("repro", ReplayOf(o, {example.seed, example.scenario})).End();
+      json->Field("repro", ReplayCommandOf(o, {example.seed, example.scenario}))
+          .End();
     }
     json->End().Key("also").Array();
     for (const auto& [signature, runs] : bucket.also) {
@@ -62,9 +64,9 @@ void WriteBuckets(const SweepOutcome& o, JsonWriter* json) {
   json->End();
 }
 
-void WriteKnown(const SweepOutcome& o, JsonWriter* json) {
+void WriteKnownFailures(const SweepOutcome& o, JsonWriter* json) {
   json->Key("known").Array();
-  for (const KnownResult& known : o.known) {
+  for (const KnownFailureResult& known : o.known) {
     json->Object()
         .Field("file", known.failure->path)
         .Field("reason", known.failure->spec.reason);
@@ -92,7 +94,7 @@ void WriteEnvironment(const SweepOutcome& o, JsonWriter* json) {
       .Field("other", o.cpu.other_ns)
       .End();
   json->Field("workers", std::int64_t{o.workers})
-      .Field("results", o.folder)
+      .Field("results", o.results_directory)
       .End();
 }
 
@@ -106,7 +108,7 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End().Key("judged").Object();
   for (const auto& [model, judged] : o.tally->judged) {
     json->Key(model).Object().Field("runs", judged.runs);
-    json->Field("share_ppm", judged.share()).End();
+    json->Field("share_ppm", judged.mean_share_ppm()).End();
   }
   json->End().Key("sites").Object();
   for (const auto& [site, faults] : o.tally->SiteCoverage())
@@ -130,10 +132,10 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
   json->End().Key("caveats").Object();
   for (const auto& [caveat, runs] : o.tally->caveats) json->Field(caveat, runs);
   json->End();
-  json->Field("untested_scenarios", o.untested);
-  json->Field("unreached_mutants", o.unreached);
+  json->Field("untested_scenarios", o.untested_scenarios);
+  json->Field("unreached_mutants", o.unreached_mutants);
   json->Key("missed_steps").Array();
-  for (const StepCoverage& step : o.steps) {
+  for (const StepCoverage& step : o.missed_steps) {
     json->Object().Field("scenario", step.file).Field("step", step.id);
     json->Field("happened", step.happened).Field("runs", step.runs);
     json->Field("reason", step.reason).End();
@@ -148,9 +150,11 @@ std::string FailureDetails(const SweepOutcome& o, const SweepFailure& failure,
                            const FailureExample& example) {
   const std::string story = StoryText(failure);
   return absl::StrCat(
-      failure.headline, "\nSeen ", SeenText(o, *failure.bucket), "\n\n",
-      story.empty() ? failure.name + "\n" : story, "\nRepeat: ", failure.replay,
-      "\nAs found: ", ReplayOf(o, {example.seed, example.scenario}), "\n");
+      failure.headline, "\nSeen ", OccurrenceText(o, *failure.bucket), "\n\n",
+      story.empty() ? failure.name + "\n" : story,
+      "\nRepeat: ", failure.replay_command,
+      "\nAs found: ", ReplayCommandOf(o, {example.seed, example.scenario}),
+      "\n");
 }
 
 void AddFailures(const SweepOutcome& o, const std::string& path,
@@ -193,10 +197,10 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
                           const PlannedScenario& planned) {
   reports::JUnitCase c;
   c.name = planned.path;
-  c.group = "wringer";
+  c.class_name = "wringer";
   const auto found = o.tally->scenarios.find(planned.path);
   if (found == o.tally->scenarios.end()) {
-    c.skipped = "no run within the budget";
+    c.skip_reason = "no run within the budget";
     return c;
   }
   const ScenarioTally& ran = found->second;
@@ -206,7 +210,7 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
   if (ran.expected > 0)
     c.properties.push_back({"expected_violations", absl::StrCat(ran.expected)});
   AddFailures(o, planned.path, &c);
-  if (c.failure.empty()) c.skipped = WhySkipped(planned, ran);
+  if (c.failure.empty()) c.skip_reason = WhySkipped(planned, ran);
   return c;
 }
 
@@ -216,7 +220,7 @@ reports::JUnitCase CaseOf(const SweepOutcome& o,
 reports::JUnitCase SelfTestCase(const SweepOutcome& o) {
   reports::JUnitCase c;
   c.name = "self-test";
-  c.group = "wringer";
+  c.class_name = "wringer";
   for (const SweepProblem& problem : SweepProblems(o)) {
     const std::string line = absl::StrCat(problem.label, ": ", problem.text);
     if (c.failure.empty()) c.failure = line;
@@ -246,9 +250,9 @@ std::string FailureMarkdown(const SweepOutcome& o,
   const FailureExample& example = failure.bucket->examples[0];
   return absl::StrCat(
       "\n#### ", EscapeMarkdown(failure.headline), "\n\n", failure.name,
-      ", seen ", EscapeMarkdown(SeenText(o, *failure.bucket)), ".\n",
+      ", seen ", EscapeMarkdown(OccurrenceText(o, *failure.bucket)), ".\n",
       IndentedBlock(StoryText(failure) + "  As found      " +
-                    ReplayOf(o, {example.seed, example.scenario})));
+                    ReplayCommandOf(o, {example.seed, example.scenario})));
 }
 
 void AddParagraphs(Slice label, const std::vector<std::string>& lines,
@@ -278,16 +282,16 @@ std::string SweepJson(const SweepOutcome& o) {
   json.Field("events", t.events).Field("operations", t.operations);
   json.Field("simulated_ns", t.simulated_ns);
   WriteBuckets(o, &json);
-  WriteKnown(o, &json);
+  WriteKnownFailures(o, &json);
   WriteCoverage(o, &json);
   WriteProperties(o, &json);
   json.Field("without_effect", o.without_effect);
   json.Field("marks_missed", o.marks_missed);
   json.Field("notes", SweepNotes(o)).Field("warnings", SweepWarnings(o));
-  json.Field("not_deterministic", o.unstable);
+  json.Field("not_deterministic", o.nondeterministic_runs);
   json.Field("lost", std::uint64_t{o.lost.size()});
   json.Key("missing_parts").Array();
-  for (const Part& part : o.missing) json.Uint(part.number);
+  for (const Part& part : o.missing_parts) json.Uint(part.number);
   json.End();
   WriteEnvironment(o, &json);
   json.End();
@@ -295,17 +299,17 @@ std::string SweepJson(const SweepOutcome& o) {
 }
 
 std::string SweepMarkdown(const SweepOutcome& o) {
-  std::string text =
-      absl::StrCat("### wringer sweep: ", EscapeMarkdown(SweepVerdict(o)),
-                   "\n\n", Plural(o.tally->runs, "run"), ": ", SweepCounts(o),
-                   ". ", SweepTime(o), ". Build ", Build().commit, ".\n");
+  std::string text = absl::StrCat(
+      "### wringer sweep: ", EscapeMarkdown(SweepVerdict(o)), "\n\n",
+      Plural(o.tally->runs, "run"), ": ", SweepCounts(o), ". ", SweepTime(o),
+      ". Build ", GetBuildInfo().commit, ".\n");
   for (const SweepProblem& problem : SweepProblems(o))
     AddParagraphs(problem.label, {problem.text}, &text);
   AddParagraphs("Warning", SweepWarnings(o), &text);
   AddParagraphs("Known", KnownFailures(o), &text);
   AddParagraphs("Permitted", PermittedViolations(o, /*all=*/false), &text);
   AddParagraphs("Note", SweepNotes(o), &text);
-  const std::size_t shown = std::min(o.failures.size(), kMarkdownFailures);
+  const std::size_t shown = std::min(o.failures.size(), kMaxMarkdownFailures);
   for (std::size_t i = 0; i < shown; ++i)
     text += FailureMarkdown(o, o.failures[i]);
   if (o.failures.size() > shown)

@@ -23,7 +23,7 @@ struct Totals {
 Totals TotalsOf(const Packages& packages) {
   Totals totals;
   for (const auto& [name, package] : packages) {
-    totals.functions += package.functions;
+    totals.functions += package.function_count;
     totals.reached += package.first_seeds.size();
     for (const auto& [function, seed] : package.first_seeds) {
       totals.last_new_seed = std::max(totals.last_new_seed, seed);
@@ -44,7 +44,7 @@ std::vector<const Packages::value_type*> OwnPackages(const std::string& program,
   }
   if (own.empty()) own = named;
   std::ranges::stable_sort(own, std::greater<>(), [](const auto* one) {
-    return one->second.functions - one->second.first_seeds.size();
+    return one->second.function_count - one->second.first_seeds.size();
   });
   return own;
 }
@@ -65,7 +65,7 @@ std::vector<std::string> FunctionLines(const Tally& tally, bool verbose) {
       const auto& [name, package] = *own;
       lines.push_back(absl::StrFormat("%6s of %-6s %s",
                                       CountText(package.first_seeds.size()),
-                                      CountText(package.functions), name));
+                                      CountText(package.function_count), name));
     }
   }
   return lines;
@@ -80,7 +80,7 @@ void WriteFunctions(const Tally& tally, reports::JsonWriter* json) {
     json->Field("last_new_seed", SeedText(totals.last_new_seed));
     json->Key("packages").Object();
     for (const auto& [name, package] : packages) {
-      json->Key(name).Object().Field("functions", package.functions);
+      json->Key(name).Object().Field("functions", package.function_count);
       json->Field("reached", std::uint64_t{package.first_seeds.size()}).End();
     }
     json->End().End();

@@ -20,11 +20,11 @@ constexpr Ppm kFullSharePpm = 1'000'000;
 
 // True if the user has given only this file. Kept failures come with it.
 bool IsOnlyFile(const SweepOutcome& o, const std::string& file) {
-  return absl::c_all_of(o.plan->scenarios(),
-                        [&](const PlannedScenario& planned) {
-                          return planned.file() == file ||
-                                 absl::c_linear_search(planned.kept_for, file);
-                        });
+  return absl::c_all_of(
+      o.plan->scenarios(), [&](const PlannedScenario& planned) {
+        return planned.file() == file ||
+               absl::c_linear_search(planned.parent_scenarios, file);
+      });
 }
 
 // "a.toml: " if the sweep has several files.
@@ -33,18 +33,19 @@ std::string FilePrefix(const SweepOutcome& o, const std::string& file) {
 }
 
 // "3 of 100 runs".
-std::string OfRuns(std::uint64_t count, std::uint64_t runs) {
+std::string RunFractionText(std::uint64_t count, std::uint64_t runs) {
   return absl::StrCat(CountText(count), " of ", Plural(runs, "run"));
 }
 
 std::string ExampleText(const SweepOutcome& o, std::uint64_t count,
-                        const RunName& run) {
+                        const RunKey& run) {
   return absl::StrCat(count == 1 ? ": " : ", such as ", RunText(o, run));
 }
 
 std::string StepText(const SweepOutcome& o, const StepCoverage& step) {
   return absl::StrCat(FilePrefix(o, step.file), "step \"", step.id,
-                      "\" happened in ", OfRuns(step.happened, step.runs),
+                      "\" happened in ",
+                      RunFractionText(step.happened, step.runs),
                       step.happened == 0 ? ": " + step.reason : "");
 }
 
@@ -52,19 +53,20 @@ std::string StepText(const SweepOutcome& o, const StepCoverage& step) {
 void AddOutcomeNotes(const SweepOutcome& o, const PlannedScenario& planned,
                      std::vector<std::string>* notes) {
   const auto ran = o.tally->scenarios.find(planned.path);
-  if (planned.as_written.empty() || ran == o.tally->scenarios.end()) return;
+  if (planned.unfuzzed_path.empty() || ran == o.tally->scenarios.end()) return;
   const ExpectSpec& expect = planned.scenario.expect;
   // A run also passes if the scenario permits it to miss a limit.
-  const bool held = !expect.violation && expect.also.empty() &&
-                    ran->second.failed + ran->second.known +
-                            ran->second.inconclusive + ran->second.untested ==
-                        0 &&
-                    absl::c_none_of(o.steps, [&](const StepCoverage& step) {
-                      return step.file == planned.path;
-                    });
+  const bool held =
+      !expect.violation && expect.also.empty() &&
+      ran->second.failed + ran->second.known + ran->second.inconclusive +
+              ran->second.untested ==
+          0 &&
+      absl::c_none_of(o.missed_steps, [&](const StepCoverage& step) {
+        return step.file == planned.path;
+      });
   const std::string prefix = FilePrefix(o, planned.file());
   std::vector<std::string> limits;
-  for (const Slice key : StatedKeys(expect)) {
+  for (const Slice key : NonDefaultExpectKeys(expect)) {
     if (ClassOfExpectation(key) == ExpectationClass::kOutcome &&
         key != "violation") {
       limits.push_back(absl::StrCat("expect.", key));
@@ -106,7 +108,7 @@ std::vector<std::string> CoverageGaps(const SweepOutcome& o) {
                                        Plural(o.tally->runs, "run"), ": ", mark)
                         : absl::StrCat("no run reached the probe ", mark));
   }
-  for (const StepCoverage& step : o.steps) {
+  for (const StepCoverage& step : o.missed_steps) {
     if (step.happened == 0) texts.push_back(StepText(o, step));
   }
   return texts;
@@ -141,14 +143,15 @@ std::string WhyInconclusive(const SweepOutcome& o) {
   if (o.unfinished) return "not every seed ran: resume without a budget";
   if (o.CountScenariosNotRun() > 0) return "not every scenario ran";
   if (o.tally->inconclusive > 0)
-    return OfRuns(o.tally->inconclusive, o.tally->runs) + " without a verdict";
+    return RunFractionText(o.tally->inconclusive, o.tally->runs) +
+           " without a verdict";
   const std::size_t scenarios = o.plan->scenarios().size();
-  if (o.untested.size() == scenarios) return "no run tested anything";
-  if (!o.untested.empty())
-    return absl::StrCat(o.untested.size(), " of ",
+  if (o.untested_scenarios.size() == scenarios) return "no run tested anything";
+  if (!o.untested_scenarios.empty())
+    return absl::StrCat(o.untested_scenarios.size(), " of ",
                         Plural(scenarios, "scenario"), " tested nothing");
-  return o.unreached.empty() ? "no client made a request"
-                             : "no run executed a planted bug";
+  return o.unreached_mutants.empty() ? "no client made a request"
+                                     : "no run executed a planted bug";
 }
 
 SweepHeadline HeadlineOfPass(const SweepOutcome& o) {
@@ -158,13 +161,13 @@ SweepHeadline HeadlineOfPass(const SweepOutcome& o) {
   }
   std::vector<std::string> parts;
   if (const PropertyTally* loss = PermittedLoss(t)) {
-    parts.push_back(OfRuns(loss->allowed, t.runs) +
+    parts.push_back(RunFractionText(loss->allowed, t.runs) +
                     " lost acknowledged writes, which is permitted");
   } else if (t.expected > 0) {
     parts.push_back(Plural(t.expected, "expected violation"));
   }
   if (t.known > 0)
-    parts.push_back("known failures in " + OfRuns(t.known, t.runs));
+    parts.push_back("known failures in " + RunFractionText(t.known, t.runs));
   return {"PASS", absl::StrJoin(parts, "; ")};
 }
 
@@ -179,9 +182,10 @@ SweepHeadline HeadlineOf(const SweepOutcome& o) {
     case kFinding:
       return {"FAIL", WhyFailed(o)};
     case kToolFailed:
-      return {"FAIL", o.missing.empty()
-                          ? Plural(o.lost.size(), "run") + " lost"
-                          : Plural(o.missing.size(), "part") + " missing"};
+      return {"FAIL",
+              o.missing_parts.empty()
+                  ? Plural(o.lost.size(), "run") + " lost"
+                  : Plural(o.missing_parts.size(), "part") + " missing"};
     case kInconclusive:
       return {"INCONCLUSIVE", WhyInconclusive(o)};
     default:
@@ -216,24 +220,24 @@ std::string AbbreviatedList(const std::vector<std::string>& names) {
       names.size() - kShown, " more");
 }
 
-std::string RunText(const SweepOutcome& o, const RunName& run) {
+std::string RunText(const SweepOutcome& o, const RunKey& run) {
   const auto& [seed, path] = run;
   return absl::StrCat("seed ", SeedText(seed),
                       IsOnlyFile(o, path) ? "" : " of " + path);
 }
 
-std::string ReplayOf(const SweepOutcome& o, const RunName& run) {
-  return o.replay_of ? o.replay_of(run) : "";
+std::string ReplayCommandOf(const SweepOutcome& o, const RunKey& run) {
+  return o.replay_command_of ? o.replay_command_of(run) : "";
 }
 
-std::string SeenText(const SweepOutcome& o, const Bucket& bucket) {
+std::string OccurrenceText(const SweepOutcome& o, const FailureBucket& bucket) {
   const FailureExample& example = bucket.examples[0];
   return absl::StrCat(
-      "in ", OfRuns(bucket.count, o.tally->runs),
+      "in ", RunFractionText(bucket.count, o.tally->runs),
       ExampleText(o, bucket.count, {example.seed, example.scenario}));
 }
 
-std::vector<std::string> OtherViolations(const Bucket& bucket) {
+std::vector<std::string> OtherViolations(const FailureBucket& bucket) {
   std::vector<std::string> texts;
   for (const auto& [signature, runs] : bucket.also) {
     texts.push_back(
@@ -250,7 +254,7 @@ std::string StoryText(const SweepFailure& failure) {
 
 std::vector<std::string> KnownFailures(const SweepOutcome& o) {
   std::vector<std::string> texts;
-  for (const KnownResult& known : o.known) {
+  for (const KnownFailureResult& known : o.known) {
     const auto& [path, spec] = *known.failure;
     std::uint64_t runs = 0;
     for (const auto& [name, scenario] : o.tally->scenarios) {
@@ -265,13 +269,13 @@ std::vector<std::string> KnownFailures(const SweepOutcome& o) {
   return texts;
 }
 
-std::string ExcessText(const KnownResult& known) {
-  return absl::StrCat(known.failure->path, " matches ",
-                      OfRuns(known.excess->matched, known.excess->runs), " of ",
-                      known.excess->scenario,
-                      ", significantly more than its max_rate of ",
-                      reports::ShareText(*known.failure->spec.max_rate),
-                      "; a second bug may have the same symptom");
+std::string RateExceededText(const KnownFailureResult& known) {
+  return absl::StrCat(
+      known.failure->path, " matches ",
+      RunFractionText(known.excess->matched, known.excess->runs), " of ",
+      known.excess->scenario, ", significantly more than its max_rate of ",
+      reports::ShareText(*known.failure->spec.max_rate),
+      "; a second bug may have the same symptom");
 }
 
 std::vector<std::string> PermittedViolations(const SweepOutcome& o, bool all) {
@@ -290,15 +294,15 @@ std::vector<std::string> PermittedViolations(const SweepOutcome& o, bool all) {
   return texts;
 }
 
-std::vector<std::string> NotChecked(const SweepOutcome& o) {
+std::vector<std::string> UncheckedRuleLines(const SweepOutcome& o) {
   std::vector<std::string> texts;
   for (const auto& [model, judged] : o.tally->judged) {
-    if (judged.share() == kFullSharePpm) continue;
+    if (judged.mean_share_ppm() == kFullSharePpm) continue;
     // Rounded up, so that a few responses do not become "0 %".
     constexpr Ppm kLastDigit = 1'000;
     texts.push_back(absl::StrCat(
         reports::ShareText(kFullSharePpm -
-                           judged.share() / kLastDigit * kLastDigit),
+                           judged.mean_share_ppm() / kLastDigit * kLastDigit),
         " of the responses", o.tally->judged.size() > 1 ? " of " + model : ""));
   }
   for (const std::string& name : o.tally->NeverChecked()) {
@@ -312,7 +316,7 @@ std::vector<std::string> SweepNotes(const SweepOutcome& o) {
   for (const PlannedScenario& planned : o.plan->scenarios()) {
     AddOutcomeNotes(o, planned, &texts);
   }
-  for (const StepCoverage& step : o.steps) {
+  for (const StepCoverage& step : o.missed_steps) {
     if (step.happened > 0) texts.push_back(StepText(o, step));
   }
   if (o.tally->slow > 0) {
@@ -335,7 +339,7 @@ std::vector<std::string> SweepNotes(const SweepOutcome& o) {
 
 std::vector<std::string> SweepWarnings(const SweepOutcome& o) {
   std::vector<std::string> texts;
-  for (const KnownResult& known : o.known) {
+  for (const KnownFailureResult& known : o.known) {
     const std::string& path = known.failure->path;
     if (known.stale)
       texts.push_back(path +
@@ -347,8 +351,8 @@ std::vector<std::string> SweepWarnings(const SweepOutcome& o) {
                        "; add a field to its match, or set known.max_rate"));
     }
   }
-  if (o.torn > 0)
-    texts.push_back(Plural(o.torn, "record") +
+  if (o.corrupt_lines > 0)
+    texts.push_back(Plural(o.corrupt_lines, "record") +
                     " truncated and ignored, for example after a kill");
   texts.insert(texts.end(), o.warnings.begin(), o.warnings.end());
   return texts;
@@ -362,23 +366,23 @@ std::vector<SweepProblem> SweepProblems(const SweepOutcome& o) {
                                  Plural(o.plan->scenarios().size(), "scenario"),
                                  " within the budget")});
   }
-  for (const std::string& path : o.untested) {
+  for (const std::string& path : o.untested_scenarios) {
     const ScenarioTally& scenario = o.tally->scenarios.at(path);
     problems.push_back(
         {"Not tested",
          absl::StrCat(path, ": ", Plural(scenario.runs, "run"),
                       " tested nothing; ", scenario.untested_reason)});
   }
-  for (const std::string& mutant : o.unreached)
+  for (const std::string& mutant : o.unreached_mutants)
     problems.push_back(
         {"Not tested", mutant + " was planted, but no run executed it"});
   for (std::string& gap : CoverageGaps(o))
     problems.push_back({"Not covered", std::move(gap)});
-  for (const KnownResult& known : o.known) {
+  for (const KnownFailureResult& known : o.known) {
     if (known.excess)
-      problems.push_back({"Too frequent", ExcessText(known), true});
+      problems.push_back({"Too frequent", RateExceededText(known), true});
   }
-  for (const std::string& name : o.unstable) {
+  for (const std::string& name : o.nondeterministic_runs) {
     problems.push_back(
         {"Not deterministic",
          absl::StrCat("a second run of ", name, " had a different digest"),
@@ -392,7 +396,7 @@ std::vector<SweepProblem> SweepProblems(const SweepOutcome& o) {
              "of memory?); --resume tries again",
          true});
   }
-  for (const Part& part : o.missing) {
+  for (const Part& part : o.missing_parts) {
     problems.push_back(
         {"Incomplete",
          absl::StrCat("part ", part.number, "/", part.count,

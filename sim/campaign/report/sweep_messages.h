@@ -10,7 +10,7 @@
 namespace wringer::sim {
 
 struct SweepHeadline {
-  Slice word;  // PASS, EXPECTED VIOLATION, FAIL, INCONCLUSIVE or INTERRUPTED
+  Slice verdict;  // PASS, EXPECTED VIOLATION, FAIL, INCONCLUSIVE or INTERRUPTED
   std::string reason{};  // empty for a plain PASS
 };
 SweepHeadline HeadlineOf(const SweepOutcome& outcome);
@@ -22,14 +22,15 @@ std::string SweepTime(const SweepOutcome& outcome);
 // "a, b, c and 3 more".
 std::string AbbreviatedList(const std::vector<std::string>& names);
 // "seed 3", or "seed 3 of a.toml" if the sweep has several files.
-std::string RunText(const SweepOutcome& outcome, const RunName& run);
+std::string RunText(const SweepOutcome& outcome, const RunKey& run);
 // The command that repeats a run; empty if the outcome cannot tell.
-std::string ReplayOf(const SweepOutcome& outcome, const RunName& run);
+std::string ReplayCommandOf(const SweepOutcome& outcome, const RunKey& run);
 
 // "in 35 of 100 runs, such as seed 3".
-std::string SeenText(const SweepOutcome& outcome, const Bucket& bucket);
+std::string OccurrenceText(const SweepOutcome& outcome,
+                           const FailureBucket& bucket);
 // The names of the other violations in the runs of a bucket, with their counts.
-std::vector<std::string> OtherViolations(const Bucket& bucket);
+std::vector<std::string> OtherViolations(const FailureBucket& bucket);
 // The steps and causes of the saved run, without colors. May be empty.
 std::string StoryText(const SweepFailure& failure);
 
@@ -38,14 +39,14 @@ std::string StoryText(const SweepFailure& failure);
 // "14 runs match kept/a.toml: issue 123".
 std::vector<std::string> KnownFailures(const SweepOutcome& outcome);
 // Why a known failure fails the sweep. REQUIRES: `known.excess` is set.
-std::string ExcessText(const KnownResult& known);
+std::string RateExceededText(const KnownFailureResult& known);
 // Violations that did not fail a run; lost writes come first. Unless `all`,
 // leaves out other rules that some runs had to keep.
 std::vector<std::string> PermittedViolations(const SweepOutcome& outcome,
                                              bool all);
 // The rules that no run has tested, and the share of responses that were
 // waived.
-std::vector<std::string> NotChecked(const SweepOutcome& outcome);
+std::vector<std::string> UncheckedRuleLines(const SweepOutcome& outcome);
 // What limits the meaning of the passed runs: "in 3 runs: api exited and was
 // restarted".
 std::vector<std::string> SweepNotes(const SweepOutcome& outcome);
@@ -56,7 +57,7 @@ std::vector<std::string> SweepWarnings(const SweepOutcome& outcome);
 struct SweepProblem {
   Slice label;  // "Not covered"
   std::string text;
-  bool fails = false;  // false: it makes the sweep inconclusive
+  bool fails_sweep = false;  // false: it makes the sweep inconclusive
 };
 std::vector<SweepProblem> SweepProblems(const SweepOutcome& outcome);
 

@@ -28,12 +28,12 @@ using reports::InTag;
 std::string PageHeader(const SweepOutcome& o) {
   std::vector<std::string> files;
   for (const PlannedScenario& planned : o.plan->scenarios()) {
-    if (planned.as_written.empty() && !planned.is_kept())
+    if (planned.unfuzzed_path.empty() && !planned.is_kept())
       files.push_back(planned.path);
   }
   const ExitCode code = o.exit_code();
   const auto [word, reason] = HeadlineOf(o);
-  const std::vector<std::string> unchecked = NotChecked(o);
+  const std::vector<std::string> unchecked = UncheckedRuleLines(o);
   return absl::StrCat(
       "<header>\n<p class=\"ids\">", InTag("span", AbbreviatedList(files)), " ",
       InTag("span", BuildLine()),
@@ -63,13 +63,14 @@ std::string LinkTo(const std::string& file, Slice text,
   return absl::StrCat("<a href=\"", HtmlEscaped(url), "\">", text, "</a> ");
 }
 
-std::string FailureDetailsHtml(const SweepOutcome& o, const Bucket& bucket) {
+std::string FailureDetailsHtml(const SweepOutcome& o,
+                               const FailureBucket& bucket) {
   std::string out =
       "<details><summary>The runs as they were found, and the "
       "signature</summary><ol>";
   for (const FailureExample& one : bucket.examples) {
     absl::StrAppend(&out, "<li>", HtmlEscaped(one.summary), "<br>",
-                    InTag("code", ReplayOf(o, {one.seed, one.scenario})),
+                    InTag("code", ReplayCommandOf(o, {one.seed, one.scenario})),
                     "</li>");
   }
   absl::StrAppend(&out, "</ol><p>",
@@ -89,7 +90,7 @@ std::string FailuresHtml(const SweepOutcome& o, const std::string& folder) {
     const std::string story = StoryText(failure);
     absl::StrAppend(
         &out, "<article class=\"failure\">", InTag("h3", failure.headline),
-        "<p>Seen ", HtmlEscaped(SeenText(o, *failure.bucket)), ". ",
+        "<p>Seen ", HtmlEscaped(OccurrenceText(o, *failure.bucket)), ". ",
         LinkTo(failure.directory + "/report.html", "See what happened", folder),
         LinkTo(failure.directory + "/bug-report.md", "Bug report", folder),
         LinkTo(failure.directory + "/" + kCapsuleFile, "Scenario", folder),
@@ -115,7 +116,8 @@ std::string RemarksHtml(const SweepOutcome& o) {
   std::vector<std::string> undecided;
   for (const UndecidedRun& run : o.tally->undecided) {
     undecided.push_back(absl::StrCat(
-        run.summary, ". Repeat: ", ReplayOf(o, {run.seed, run.scenario})));
+        run.summary,
+        ". Repeat: ", ReplayCommandOf(o, {run.seed, run.scenario})));
   }
   if (o.tally->inconclusive > undecided.size()) {
     undecided.push_back(absl::StrCat(
@@ -132,7 +134,7 @@ std::string RemarksHtml(const SweepOutcome& o) {
                       ListSection("Notes", SweepNotes(o)));
 }
 
-std::string Faults(const SweepOutcome& o) {
+std::string FaultsHtml(const SweepOutcome& o) {
   if (o.tally->faults.empty()) return "";
   std::string out =
       "<section><h2 id=\"faults\">Faults</h2>\n<table "
@@ -148,7 +150,7 @@ std::string Faults(const SweepOutcome& o) {
 }
 
 // Lists the rarest marks first, because the sweep tests their code least.
-std::string RarePaths(const SweepOutcome& o) {
+std::string MarksHtml(const SweepOutcome& o) {
   std::vector<std::pair<std::uint64_t, std::string>> marks;
   for (const auto& [mark, runs] : o.tally->marks)
     marks.emplace_back(runs, mark);
@@ -183,7 +185,7 @@ std::string SweepPage(const SweepOutcome& o, const std::string& folder) {
       InTag("title", SweepVerdict(o)),
       absl::StrCat("<main>\n", PageHeader(o), FailuresHtml(o, folder),
                    RemarksHtml(o), PropertiesHtml(o), CoverageHtml(*o.tally),
-                   "<div class=\"two\">\n", Faults(o), RarePaths(o),
+                   "<div class=\"two\">\n", FaultsHtml(o), MarksHtml(o),
                    "</div>\n</main>\n"));
 }
 

@@ -32,7 +32,7 @@ struct PropertyRow {
     return fails() || results.known + results.allowed > 0;
   }
   // A run that shows the status.
-  const std::optional<RunName>& example() const {
+  const std::optional<RunKey>& example() const {
     for (const auto* run : {&results.first_failed, &results.first_known,
                             &results.first_allowed}) {
       if (*run) return *run;
@@ -85,8 +85,9 @@ std::string PropertyRowHtml(const SweepOutcome& o, const PropertyRow& row) {
   using reports::InTag;
   std::string example;
   if (const auto& run = row.example()) {
-    example = absl::StrCat("<details>", InTag("summary", RunText(o, *run)),
-                           InTag("code", ReplayOf(o, *run)), "</details>");
+    example =
+        absl::StrCat("<details>", InTag("summary", RunText(o, *run)),
+                     InTag("code", ReplayCommandOf(o, *run)), "</details>");
   }
   return absl::StrCat(row.fails() ? "<tr class=\"bad\">" : "<tr>", "<td>",
                       InTag("b", row.name), " ", InTag("span", row.guarantee),

@@ -23,10 +23,10 @@ using Lines = std::vector<std::string>;
 
 // Without -v, these keep a failing sweep on one screen.
 constexpr std::size_t kFailuresShown = 5;
-constexpr std::size_t kPermittedShown = 2;
+constexpr std::size_t kPermittedViolationsShown = 2;
 
 // The same columns as in reports::ExplanationText. Empty if `lines` is.
-std::string Rows(Slice label, const Lines& lines) {
+std::string LabeledRows(Slice label, const Lines& lines) {
   std::string text;
   for (const std::string& line : lines) {
     absl::StrAppend(&text, "  ",
@@ -36,8 +36,8 @@ std::string Rows(Slice label, const Lines& lines) {
   return text;
 }
 
-std::string Row(Slice label, const std::string& line) {
-  return line.empty() ? "" : Rows(label, {line});
+std::string LabeledRow(Slice label, const std::string& line) {
+  return line.empty() ? "" : LabeledRows(label, {line});
 }
 
 std::uint64_t RatePerUnit(std::uint64_t n, std::int64_t ns, std::int64_t unit) {
@@ -136,55 +136,57 @@ std::string RuleRows(const Tally& tally) {
   NamedCounts waivers(tally.waivers.begin(), tally.waivers.end());
   std::ranges::stable_sort(waivers, std::greater<>(),
                            &NamedCounts::value_type::second);
-  return Row("rules", rules) + Row("waivers", CountsText(waivers));
+  return LabeledRow("rules", rules) +
+         LabeledRow("waivers", CountsText(waivers));
 }
 
 std::string PermittedRows(const SweepOutcome& o, bool verbose) {
   Lines lines = PermittedViolations(o, verbose);
   if (lines.empty()) return "";
-  if (const std::size_t all = lines.size(); !verbose && all > kPermittedShown) {
-    lines.resize(kPermittedShown);
+  if (const std::size_t all = lines.size();
+      !verbose && all > kPermittedViolationsShown) {
+    lines.resize(kPermittedViolationsShown);
     absl::StrAppend(&lines.back(), "; -v lists ",
-                    Plural(all - kPermittedShown, "more rule"));
+                    Plural(all - kPermittedViolationsShown, "more rule"));
   }
   lines.insert(lines.begin(),
                "the design or the scenario allows these violations:");
-  return Rows("permitted", lines);
+  return LabeledRows("permitted", lines);
 }
 
 // What the runs have tested. It matters most if they have found nothing.
 std::string CoverageRows(const SweepOutcome& o, bool verbose) {
   const Tally& t = *o.tally;
-  const Lines unchecked = NotChecked(o);
+  const Lines unchecked = UncheckedRuleLines(o);
   return absl::StrCat(
-      Row("faults", FaultsText(t)), Row("sites", SitesText(t)),
-      Rows("code", FunctionLines(t, verbose)),
-      verbose ? Row("probes", MarksText(o)) + RuleRows(t) : "",
+      LabeledRow("faults", FaultsText(t)), LabeledRow("sites", SitesText(t)),
+      LabeledRows("code", FunctionLines(t, verbose)),
+      verbose ? LabeledRow("probes", MarksText(o)) + RuleRows(t) : "",
       PermittedRows(o, verbose),
-      Row("not checked", verbose ? absl::StrJoin(unchecked, ", ")
-                                 : AbbreviatedList(unchecked)));
+      LabeledRow("not checked", verbose ? absl::StrJoin(unchecked, ", ")
+                                        : AbbreviatedList(unchecked)));
 }
 
 std::string SummaryRows(const SweepOutcome& o, bool verbose) {
   const Tally& t = *o.tally;
   std::string text =
-      Row(Plural(t.runs, "run"),
-          SweepCounts(o) + (o.resumed == 0
-                                ? ""
-                                : absl::StrCat("; ", CountText(o.resumed),
-                                               " completed earlier")));
+      LabeledRow(Plural(t.runs, "run"),
+                 SweepCounts(o) +
+                     (o.resumed == 0 ? ""
+                                     : absl::StrCat("; ", CountText(o.resumed),
+                                                    " completed earlier")));
   if (t.runs == 0) return text;
-  text += Row("time", SweepTime(o));
+  text += LabeledRow("time", SweepTime(o));
   if (verbose)
-    absl::StrAppend(&text, Row("cpu", CpuText(o.cpu)),
-                    Row("speed", SpeedText(o)));
+    absl::StrAppend(&text, LabeledRow("cpu", CpuText(o.cpu)),
+                    LabeledRow("speed", SpeedText(o)));
   if (verbose || o.failures.empty()) text += CoverageRows(o, verbose);
-  return absl::StrCat(text, Rows("note", SweepNotes(o)),
-                      Rows("known", KnownFailures(o)));
+  return absl::StrCat(text, LabeledRows("note", SweepNotes(o)),
+                      LabeledRows("known", KnownFailures(o)));
 }
 
 std::string FailureSymbol(const Style& style) {
-  return style.Colorize(Color::kBad, style.Sign("\u2717", "x"));
+  return style.Colorize(Color::kBad, style.UnicodeOrAscii("\u2717", "x"));
 }
 
 std::string FailureText(const SweepOutcome& o, const SweepFailure& failure,
@@ -198,19 +200,19 @@ std::string FailureText(const SweepOutcome& o, const SweepFailure& failure,
                         style.Colorize(Color::kBold, failure.name), "   ",
                         failure.headline, "\n");
   } else if (!is_first) {
-    text +=
-        Row("Result", failure.headline);  // the verdict has that of the first
+    text += LabeledRow("Result",
+                       failure.headline);  // the verdict has that of the first
   }
-  const Bucket& bucket = *failure.bucket;
-  absl::StrAppend(&text, Row("Seen", SeenText(o, bucket)),
-                  Row("Repeat", failure.replay));
+  const FailureBucket& bucket = *failure.bucket;
+  absl::StrAppend(&text, LabeledRow("Seen", OccurrenceText(o, bucket)),
+                  LabeledRow("Repeat", failure.replay_command));
   if (!verbose) return text;
   Lines examples;
   for (const FailureExample& one : bucket.examples)
-    examples.push_back(ReplayOf(o, {one.seed, one.scenario}));
-  return absl::StrCat(text, Rows("As found", examples),
-                      Row("Signature", SignatureText(bucket.signature)),
-                      Rows("Also violated", OtherViolations(bucket)));
+    examples.push_back(ReplayCommandOf(o, {one.seed, one.scenario}));
+  return absl::StrCat(text, LabeledRows("As found", examples),
+                      LabeledRow("Signature", SignatureText(bucket.signature)),
+                      LabeledRows("Also violated", OtherViolations(bucket)));
 }
 
 std::string FailuresText(const SweepOutcome& o, const Style& style,
@@ -220,7 +222,7 @@ std::string FailuresText(const SweepOutcome& o, const Style& style,
   std::string text;
   for (std::size_t i = 0; i < shown; ++i) {
     text += FailureText(o, o.failures[i], style, verbose);
-    if (i == 0) text += Row("Accept", o.failures[i].keep);
+    if (i == 0) text += LabeledRow("Accept", o.failures[i].keep_command);
   }
   if (shown < o.failures.size())
     absl::StrAppend(&text, "\n  -v lists ",
@@ -232,10 +234,11 @@ std::string ProblemsText(const SweepOutcome& o, const Style& style) {
   const std::string mark = style.Colorize(Color::kWarn, "!");
   std::string text;
   for (const UndecidedRun& run : o.tally->undecided) {
-    const RunName name(run.seed, run.scenario);
+    const RunKey name(run.seed, run.scenario);
     absl::StrAppend(&text, "  ", mark, " No verdict for ", RunText(o, name),
                     ": ", run.summary, "\n");
-    if (o.replay_of) absl::StrAppend(&text, "      ", ReplayOf(o, name), "\n");
+    if (o.replay_command_of)
+      absl::StrAppend(&text, "      ", ReplayCommandOf(o, name), "\n");
   }
   if (const std::uint64_t more =
           o.tally->inconclusive - o.tally->undecided.size();
@@ -245,8 +248,9 @@ std::string ProblemsText(const SweepOutcome& o, const Style& style) {
   for (const std::string& warning : SweepWarnings(o))
     absl::StrAppend(&text, "  ", mark, " Warning: ", warning, "\n");
   for (const SweepProblem& problem : SweepProblems(o)) {
-    absl::StrAppend(&text, "  ", problem.fails ? FailureSymbol(style) : mark,
-                    " ", problem.label, ": ", problem.text, "\n");
+    absl::StrAppend(&text, "  ",
+                    problem.fails_sweep ? FailureSymbol(style) : mark, " ",
+                    problem.label, ": ", problem.text, "\n");
   }
   return text + o.divergence;
 }
@@ -266,7 +270,9 @@ std::string SweepText(const SweepOutcome& o, const Style& style, bool verbose) {
   return absl::StrCat(
       SummaryRows(o, verbose), FailuresText(o, style, verbose),
       ProblemsText(o, style),
-      Row("Report", o.folder.empty() ? "" : o.folder + "/report.html"),
+      LabeledRow("Report", o.results_directory.empty()
+                               ? ""
+                               : o.results_directory + "/report.html"),
       style.Colorize(color, SweepVerdict(o)), "\n");
 }
 
@@ -284,7 +290,7 @@ std::string FuzzedText(const Scenario& base) {
   std::vector<Slice> unwritten;
   for (const Slice table : system.FuzzableKeys()) {
     if (system.HasKey(table) &&
-        system.IsEnvironment(absl::StrCat(table, ".")) &&
+        system.IsEnvironmentSetting(absl::StrCat(table, ".")) &&
         !absl::c_linear_search(released, table)) {
       unwritten.push_back(table);
     }

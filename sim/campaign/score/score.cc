@@ -14,7 +14,7 @@ namespace {
 // Decodes the worker's result. A worker that died, for example on a failed
 // assertion in the engine, counts as a failed run.
 RunRecord RecordOf(const JobResult& result) {
-  if (result.fate == JobOutcome::kCompleted) {
+  if (result.outcome == JobOutcome::kCompleted) {
     auto record = DecodeRecord(result.output);
     if (record.ok()) return std::move(*record);
   }
@@ -40,11 +40,11 @@ void Score::Run(const std::function<bool()>& tick) {
   began_ns_ = HostNanos();
   WorkerPoolOptions pool_options;
   pool_options.workers = options_.workers > 0 ? options_.workers : Cores();
-  pool_options.job_real_ns = 60 * kSecond;
+  pool_options.job_timeout_ns = 60 * kSecond;
   WorkerPool pool(pool_options,
                   [this](std::uint64_t job) { return RunJob(job); });
   do {
-    pool.Run([this] { return Next(); },
+    pool.Run([this] { return NextJob(); },
              [this](const JobResult& result) { OnJobDone(result); }, tick);
     stopped_ = !tick();
   } while (!jobs_to_retry_.empty() && !stopped_);
@@ -56,14 +56,16 @@ Score::Job Score::JobOf(std::uint64_t number) const {
   return job;
 }
 
-std::optional<std::uint64_t> Score::Next() {
+std::optional<std::uint64_t> Score::NextJob() {
   if (!jobs_to_retry_.empty())
     return jobs_to_retry_.extract(jobs_to_retry_.begin()).value();
-  for (; !AllJobsAssigned(); ++next_) {
-    const Job job = JobOf(next_);
+  for (; !AllJobsAssigned(); ++next_job_) {
+    const Job job = JobOf(next_job_);
     if (job.mutant && board_.Detected(*job.mutant)) continue;
-    if (options_.real_ns && HostNanos() - began_ns_ >= *options_.real_ns) break;
-    return next_++;
+    if (options_.time_budget_ns &&
+        HostNanos() - began_ns_ >= *options_.time_budget_ns)
+      break;
+    return next_job_++;
   }
   return std::nullopt;
 }
@@ -71,7 +73,7 @@ std::optional<std::uint64_t> Score::Next() {
 std::string Score::RunJob(std::uint64_t number) {
   const Job job = JobOf(number);
   SwarmFlags flags;
-  flags.on = true;
+  flags.enabled = true;
   flags.feature = options_.feature;
   const std::vector<std::string> settings =
       WithModel(options_.settings, job.model);
@@ -91,19 +93,19 @@ std::string Score::RunJob(std::uint64_t number) {
 void Score::OnJobDone(const JobResult& result) {
   const Job job = JobOf(result.job);
   if (KilledFromOutside(result)) {
-    if (killed_.insert(result.job).second) {
+    if (killed_jobs_.insert(result.job).second) {
       jobs_to_retry_.insert(result.job);
     } else {
-      lost_.push_back(job.seed);
+      lost_seeds_.push_back(job.seed);
     }
     return;
   }
   ++runs_;
   last_seed_ = job.seed;
   if (job.mutant) {
-    board_.Add(*job.mutant, job.seed, RecordOf(result));
+    board_.AddMutantRun(*job.mutant, job.seed, RecordOf(result));
   } else {
-    board_.AddClean(job.model, job.seed, RecordOf(result));
+    board_.AddCleanRun(job.model, job.seed, RecordOf(result));
   }
 }
 
@@ -118,7 +120,7 @@ ScoreVerdict Score::Conclude() const {
   // False alarms fail the score, because a check that also fails without a
   // mutant would seem to detect every mutant.
   const bool calm = board_.FalseAlarms().empty();
-  if (calm && !lost_.empty()) {
+  if (calm && !lost_seeds_.empty()) {
     return {kToolFailed, "FAIL",
             "a run's worker was killed twice (out of memory?)"};
   }

@@ -21,7 +21,7 @@ namespace wringer::sim {
 
 struct ScoreVerdict {
   ExitCode code = kHeld;
-  const char* word = "PASS";
+  const char* label = "PASS";
   std::string why{};
 };
 
@@ -38,10 +38,10 @@ class Score {
   std::uint64_t runs() const { return runs_; }
   std::uint64_t last_seed() const { return last_seed_; }
   // The seeds of runs whose worker another program has killed twice.
-  const std::vector<std::uint64_t>& lost() const { return lost_; }
+  const std::vector<std::uint64_t>& lost_seeds() const { return lost_seeds_; }
   // True if every mutant was detected or had its maximum number of runs.
   bool complete() const {
-    return AllJobsAssigned() && !stopped_ && lost_.empty();
+    return AllJobsAssigned() && !stopped_ && lost_seeds_.empty();
   }
   ScoreVerdict Conclude() const;
 
@@ -54,9 +54,11 @@ class Score {
   };
 
   Job JobOf(std::uint64_t number) const;
-  bool AllJobsAssigned() const { return next_ / jobs_.size() >= options_.runs; }
+  bool AllJobsAssigned() const {
+    return next_job_ / jobs_.size() >= options_.runs;
+  }
   // Skips mutants that were detected already.
-  std::optional<std::uint64_t> Next();
+  std::optional<std::uint64_t> NextJob();
   // Runs in a worker.
   std::string RunJob(std::uint64_t number);
   void OnJobDone(const JobResult& result);
@@ -67,11 +69,12 @@ class Score {
   // Of one seed: the clean runs of all models, then the runs of all mutants.
   std::vector<Job> jobs_;
   std::int64_t began_ns_ = 0;
-  std::uint64_t next_ = 0;
-  std::set<std::uint64_t> killed_;  // jobs whose worker another program killed
-  std::set<std::uint64_t>
-      jobs_to_retry_;  // those of them that wait for a second try
-  std::vector<std::uint64_t> lost_;
+  std::uint64_t next_job_ = 0;
+  // Jobs whose worker another program killed.
+  std::set<std::uint64_t> killed_jobs_;
+  // Those of them that wait for a second try.
+  std::set<std::uint64_t> jobs_to_retry_;
+  std::vector<std::uint64_t> lost_seeds_;
   bool stopped_ = false;
   std::uint64_t runs_ = 0;
   std::uint64_t last_seed_ = 0;

@@ -21,7 +21,7 @@ constexpr MutantModelPrefix kMutantModelPrefixes[] = {
     {"dots_", "quorum"},           {"shard_", "raft"},
 };
 
-bool Reached(const RunRecord& record) {
+bool ReachedMutant(const RunRecord& record) {
   for (const auto& [name, count] : record.mutants) {
     if (count > 0) return true;
   }
@@ -50,51 +50,53 @@ std::string ModelOf(Mutant mutant) {
   return "";
 }
 
-void ScoreBoard::AddClean(const std::string& model, std::uint64_t seed,
-                          RunRecord record) {
-  clean_[model].insert_or_assign(seed, std::move(record));
-  for (const auto& [mutant, runs] : runs_) NoteDetection(mutant, seed);
+void ScoreBoard::AddCleanRun(const std::string& model, std::uint64_t seed,
+                             RunRecord record) {
+  clean_runs_by_model_[model].insert_or_assign(seed, std::move(record));
+  for (const auto& [mutant, runs] : runs_by_mutant_)
+    NoteDetection(mutant, seed);
 }
 
-void ScoreBoard::Add(std::size_t mutant, std::uint64_t seed, RunRecord record) {
-  runs_[mutant].insert_or_assign(seed, std::move(record));
+void ScoreBoard::AddMutantRun(std::size_t mutant, std::uint64_t seed,
+                              RunRecord record) {
+  runs_by_mutant_[mutant].insert_or_assign(seed, std::move(record));
   NoteDetection(mutant, seed);
 }
 
-const RunRecord* ScoreBoard::Clean(std::size_t mutant,
-                                   std::uint64_t seed) const {
-  const auto model = clean_.find(ModelOf(mutants_[mutant]));
-  if (model == clean_.end()) return nullptr;
+const RunRecord* ScoreBoard::FindCleanRun(std::size_t mutant,
+                                          std::uint64_t seed) const {
+  const auto model = clean_runs_by_model_.find(ModelOf(mutants_[mutant]));
+  if (model == clean_runs_by_model_.end()) return nullptr;
   const auto record = model->second.find(seed);
   return record == model->second.end() ? nullptr : &record->second;
 }
 
 bool ScoreBoard::Detects(std::size_t mutant, std::uint64_t seed,
                          const RunRecord& record) const {
-  const RunRecord* clean = Clean(mutant, seed);
+  const RunRecord* clean = FindCleanRun(mutant, seed);
   return clean != nullptr && clean->verdict == RunVerdict::kPassed &&
          record.verdict == RunVerdict::kFailed;
 }
 
 void ScoreBoard::NoteDetection(std::size_t mutant, std::uint64_t seed) {
-  const std::map<std::uint64_t, RunRecord>& runs = runs_.at(mutant);
+  const std::map<std::uint64_t, RunRecord>& runs = runs_by_mutant_.at(mutant);
   const auto run = runs.find(seed);
   if (run != runs.end() && Detects(mutant, seed, run->second)) {
     detected_.insert(mutant);
   }
 }
 
-MutantScore ScoreBoard::Of(std::size_t mutant) const {
+MutantScore ScoreBoard::ScoreOf(std::size_t mutant) const {
   MutantScore score;
   score.mutant = mutants_[mutant];
-  const auto runs = runs_.find(mutant);
-  if (runs == runs_.end()) return score;
+  const auto runs = runs_by_mutant_.find(mutant);
+  if (runs == runs_by_mutant_.end()) return score;
   for (const auto& [seed, record] : runs->second) {
-    const RunRecord* clean = Clean(mutant, seed);
+    const RunRecord* clean = FindCleanRun(mutant, seed);
     // Skip the seed if the command was interrupted before its clean run ended.
     if (clean == nullptr) continue;
     const bool detects = Detects(mutant, seed, record);
-    const bool reached = Reached(record);
+    const bool reached = ReachedMutant(record);
     const bool differs = detects || record.digest != clean->digest;
     ++score.runs;
     score.reached += reached ? 1 : 0;
@@ -113,7 +115,7 @@ DetectionCost ScoreBoard::MeasureDetectionCost() const {
   std::vector<std::uint64_t> runs;
   std::vector<std::int64_t> simulated;
   for (std::size_t i = 0; i < mutants_.size(); ++i) {
-    const MutantScore score = Of(i);
+    const MutantScore score = ScoreOf(i);
     if (score.detected == 0) continue;
     runs.push_back(score.runs);
     simulated.push_back(score.simulated_ns);
@@ -124,13 +126,13 @@ DetectionCost ScoreBoard::MeasureDetectionCost() const {
 
 std::uint64_t ScoreBoard::clean_runs() const {
   std::uint64_t count = 0;
-  for (const auto& [model, runs] : clean_) count += runs.size();
+  for (const auto& [model, runs] : clean_runs_by_model_) count += runs.size();
   return count;
 }
 
 std::vector<RunRecord> ScoreBoard::FalseAlarms() const {
   std::vector<RunRecord> alarms;
-  for (const auto& [model, runs] : clean_) {
+  for (const auto& [model, runs] : clean_runs_by_model_) {
     for (const auto& [seed, record] : runs) {
       if (record.verdict != RunVerdict::kFailed) continue;
       alarms.push_back(record);
@@ -143,7 +145,7 @@ std::vector<RunRecord> ScoreBoard::FalseAlarms() const {
 
 std::uint64_t ScoreBoard::clean_inconclusive() const {
   std::uint64_t count = 0;
-  for (const auto& [model, runs] : clean_) {
+  for (const auto& [model, runs] : clean_runs_by_model_) {
     for (const auto& [seed, record] : runs) {
       const bool open = record.verdict == RunVerdict::kInconclusive ||
                         !record.untested.empty();

@@ -62,13 +62,14 @@ class ScoreBoard {
 
   const std::vector<Mutant>& mutants() const { return mutants_; }
   const std::string& feature() const { return feature_; }
-  void AddClean(const std::string& model, std::uint64_t seed, RunRecord record);
-  void Add(std::size_t mutant, std::uint64_t seed, RunRecord record);
+  void AddCleanRun(const std::string& model, std::uint64_t seed,
+                   RunRecord record);
+  void AddMutantRun(std::size_t mutant, std::uint64_t seed, RunRecord record);
 
   // Whether a seed fails with the mutant and passes without it.
   bool Detected(std::size_t mutant) const { return detected_.contains(mutant); }
   // Evaluates the runs in the order of their seeds, not of their arrival.
-  MutantScore Of(std::size_t mutant) const;
+  MutantScore ScoreOf(std::size_t mutant) const;
   // All zero if no mutant was detected.
   DetectionCost MeasureDetectionCost() const;
   // These return the number of clean runs, the clean runs that failed, and the
@@ -78,7 +79,7 @@ class ScoreBoard {
   std::uint64_t clean_inconclusive() const;
 
  private:
-  const RunRecord* Clean(std::size_t mutant, std::uint64_t seed) const;
+  const RunRecord* FindCleanRun(std::size_t mutant, std::uint64_t seed) const;
   bool Detects(std::size_t mutant, std::uint64_t seed,
                const RunRecord& record) const;
   void NoteDetection(std::size_t mutant, std::uint64_t seed);
@@ -86,8 +87,9 @@ class ScoreBoard {
   std::vector<Mutant> mutants_;
   std::string feature_;
   std::set<std::size_t> detected_;
-  std::map<std::string, std::map<std::uint64_t, RunRecord>> clean_;
-  std::map<std::size_t, std::map<std::uint64_t, RunRecord>> runs_;
+  std::map<std::string, std::map<std::uint64_t, RunRecord>>
+      clean_runs_by_model_;
+  std::map<std::size_t, std::map<std::uint64_t, RunRecord>> runs_by_mutant_;
 };
 
 // "not reached", "reached", "infected", "detected".

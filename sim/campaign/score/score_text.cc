@@ -20,7 +20,7 @@ constexpr std::size_t kSourceWidth = 29;
 constexpr std::size_t kModelWidth = 15;
 constexpr std::size_t kStageWidth = 12;
 
-std::string Shown(const std::string& model) {
+std::string ModelLabel(const std::string& model) {
   return model.empty() ? "any" : model;
 }
 
@@ -29,8 +29,8 @@ std::string Row(const MutantScore& score, const reports::Style& style) {
   const bool detected = score.detected > 0;
   std::string line = absl::StrCat(
       "  ", PadRight(std::string(info.name), kMutantWidth),
-      PadRight(std::string(info.source), kSourceWidth),
-      PadRight(Shown(ModelOf(score.mutant)), kModelWidth),
+      PadRight(std::string(info.imitated_bug), kSourceWidth),
+      PadRight(ModelLabel(ModelOf(score.mutant)), kModelWidth),
       style.Colorize(detected ? Color::kGood : Color::kBad,
                      PadRight(std::string(StageName(score)), kStageWidth)));
   absl::StrAppendFormat(&line, "%5d %7d %8d   ", score.runs, score.reached,
@@ -43,8 +43,8 @@ std::string Row(const MutantScore& score, const reports::Style& style) {
   return line + "\n";
 }
 
-std::string CleanText(const ScoreBoard& board,
-                      const std::vector<std::string>& settings) {
+std::string CleanRunsText(const ScoreBoard& board,
+                          const std::vector<std::string>& settings) {
   const auto alarms = board.FalseAlarms();
   std::string text = absl::StrCat("  ", alarms.size(), " of ",
                                   Plural(board.clean_runs(), "run"),
@@ -54,7 +54,7 @@ std::string CleanText(const ScoreBoard& board,
   }
   absl::StrAppend(&text, "\n");
   for (const RunRecord& alarm : alarms) {
-    const SwarmFlags swarm{.on = true, .feature = board.feature()};
+    const SwarmFlags swarm{.enabled = true, .feature = board.feature()};
     absl::StrAppend(&text, "    ", alarm.signature.rule, "  ",
                     RunCommandLine("run", swarm, "", alarm.seed,
                                    WithModel(settings, alarm.scenario)),
@@ -75,7 +75,7 @@ std::string ScoreText(const ScoreBoard& board,
   std::size_t detected = 0;
   std::string missed;
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const MutantScore score = board.Of(i);
+    const MutantScore score = board.ScoreOf(i);
     absl::StrAppend(&text, Row(score, style));
     if (score.detected > 0) {
       ++detected;
@@ -92,7 +92,7 @@ std::string ScoreText(const ScoreBoard& board,
                     " simulated), p95 ", Plural(effort.runs_p95, "run"), " (",
                     DurationText(effort.simulated_ns_p95), ")");
   }
-  absl::StrAppend(&text, "\n", CleanText(board, settings));
+  absl::StrAppend(&text, "\n", CleanRunsText(board, settings));
   if (!missed.empty()) absl::StrAppend(&text, "  missed:", missed, "\n");
   return text;
 }
@@ -104,11 +104,11 @@ std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
   json.Field("complete", complete);
   json.Key("mutants").Array();
   for (std::size_t i = 0; i < board.mutants().size(); ++i) {
-    const MutantScore score = board.Of(i);
+    const MutantScore score = board.ScoreOf(i);
     const MutantInfo& info = Info(score.mutant);
     json.Object().Field("mutant", info.name);
-    json.Field("source", info.source);
-    json.Field("model", Shown(ModelOf(score.mutant)));
+    json.Field("source", info.imitated_bug);
+    json.Field("model", ModelLabel(ModelOf(score.mutant)));
     json.Field("stage", StageName(score));
     json.Field("runs", score.runs);
     json.Field("reached", score.reached);
@@ -130,7 +130,7 @@ std::string ScoreJson(const ScoreBoard& board, bool passed, bool complete) {
   json.Field("false_alarms", std::uint64_t{board.FalseAlarms().size()});
   json.Key("false_alarm_runs").Array();
   for (const RunRecord& alarm : board.FalseAlarms()) {
-    json.Object().Field("model", Shown(alarm.scenario));
+    json.Object().Field("model", ModelLabel(alarm.scenario));
     json.Field("seed", SeedText(alarm.seed));
     json.Field("check", alarm.signature.rule).End();
   }

@@ -14,7 +14,7 @@ std::string BuildId() {
     // edited since the commit.
     const auto executable = ReadFile("/proc/self/exe");
     const std::uint64_t hash = executable.ok() ? Hash64(*executable) : 0;
-    const BuildInfo& build = Build();
+    const BuildInfo& build = GetBuildInfo();
     return absl::StrCat(build.version, " ", build.commit, " ", build.compiler,
                         " #", absl::StrFormat("%08x", hash & 0xffffffff));
   }();

@@ -46,7 +46,7 @@ void Exclude(const std::set<FaultKind>& kinds, FaultsSpec* faults) {
   std::erase_if(faults->timeline, [&](const FaultSpec& fault) {
     return kinds.contains(fault.kind);
   });
-  swarm::DropDependents(&faults->timeline);
+  swarm::DropOrphanedFaults(&faults->timeline);
   if (!faults->random) return;
   bool any = false;
   for (const auto& [kind, options] : RandomKindsOf(&*faults->random)) {
@@ -57,7 +57,8 @@ void Exclude(const std::set<FaultKind>& kinds, FaultsSpec* faults) {
 }
 
 // Drops the faults from the index `first` on whose id an earlier one has.
-void DropTakenIds(std::size_t first, std::vector<FaultSpec>* timeline) {
+void DropFaultsWithDuplicateIds(std::size_t first,
+                                std::vector<FaultSpec>* timeline) {
   std::set<std::string> taken;
   for (std::size_t i = 0; i < first; ++i) taken.insert((*timeline)[i].id);
   timeline->erase(
@@ -79,18 +80,18 @@ void AddWrittenFaults(const FaultsSpec& written, Scenario* s) {
     // The limits of generated faults must not apply to the written ones.
     *s = WithRandomFaultsListed(std::move(*s));
     s->faults.random.reset();
-    DropTakenIds(written.timeline.size(), &s->faults.timeline);
+    DropFaultsWithDuplicateIds(written.timeline.size(), &s->faults.timeline);
   }
 }
 
-bool HasOutcomes(const ExpectSpec& expect) {
-  return absl::c_any_of(StatedKeys(expect), [](Slice key) {
+bool HasOutcomeExpectations(const ExpectSpec& expect) {
+  return absl::c_any_of(NonDefaultExpectKeys(expect), [](Slice key) {
     return ClassOfExpectation(key) == ExpectationClass::kOutcome;
   });
 }
 
-void KeepGuarantees(Scenario* s) {
-  for (const Slice key : StatedKeys(s->expect)) {
+void KeepOnlyGuarantees(Scenario* s) {
+  for (const Slice key : NonDefaultExpectKeys(s->expect)) {
     if (ClassOfExpectation(key) == ExpectationClass::kGuarantee) continue;
     s->source.dropped_expectations.push_back(key);
   }
@@ -113,7 +114,7 @@ class Generator {
         choice_(choice),
         fixed_(&base, base.source.has_file() || (!FixedKeys(&base).empty() &&
                                                  FirstErrorOf(base).empty())),
-        excluded_(ExcludedKinds(base, choice.beyond)),
+        excluded_(ExcludedKinds(base, choice.beyond_tolerance)),
         // Without any of the user's choices, every draw is valid.
         constrained_(!fixed_.empty() || swarm::MayShortenLoad(fixed_) ||
                      !excluded_.empty() || base.faults != FaultsSpec{} ||
@@ -122,10 +123,10 @@ class Generator {
   ParseResult Generate(std::uint64_t seed) {
     for (std::uint64_t i = 0; i < kMaxDraws; ++i) {
       GeneratedScenario draw = SystemOf(base_).DrawSwarm(
-          fixed_, i == 0 ? seed : RandomKey(seed, Purpose("fuzz.redraw"), i),
+          fixed_, i == 0 ? seed : RandomKey(seed, PurposeId("fuzz.redraw"), i),
           choice_);
       if (!Complete(seed, &draw)) continue;
-      if (choice_.probes && !base_.faults.random) {
+      if (choice_.makes_probe_runs && !base_.faults.random) {
         SystemOf(base_).RetargetFaults(base_.faults.timeline.size(),
                                        &draw.scenario);
       }
@@ -142,7 +143,8 @@ class Generator {
   // Adds the user's faults and expectations. Returns false, and notes why, if
   // the result cannot be used.
   bool Complete(std::uint64_t seed, GeneratedScenario* draw) {
-    if (!draw->conflict.empty()) return RejectConflict(draw->conflict);
+    if (!draw->conflicting_key.empty())
+      return RejectConflict(draw->conflicting_key);
     Scenario& s = draw->scenario;
     s.seed = seed;
     s.source.generated = true;
@@ -150,7 +152,7 @@ class Generator {
     s.capsule.reset();
     s.host.reset();
     swarm::DrawEnding(seed, fixed_, &s);
-    KeepGuarantees(&s);
+    KeepOnlyGuarantees(&s);
     Exclude(excluded_, &s.faults);
     AddWrittenFaults(base_.faults, &s);
     if (!constrained_) return true;
@@ -221,11 +223,11 @@ ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
 
 bool NeedsRunAsWritten(const Scenario& base) {
   return base.source.has_file() &&
-         (base.faults != FaultsSpec{} || HasOutcomes(base.expect));
+         (base.faults != FaultsSpec{} || HasOutcomeExpectations(base.expect));
 }
 
 bool HasLimitsToJudge(const Scenario& base) {
-  return HasOutcomes(base.expect) && !base.expect.violation;
+  return HasOutcomeExpectations(base.expect) && !base.expect.violation;
 }
 
 bool NeedsEverySeedAsWritten(const Scenario& base) {

@@ -25,10 +25,11 @@ int Cores() {
   return static_cast<int>(std::max(1L, ::sysconf(_SC_NPROCESSORS_ONLN)));
 }
 
-std::string FirstLineOf(const std::vector<std::string>& words) {
-  const posix::ProcessResult ended =
-      posix::RunProgram({.words = words, .folder = "", .capture = true});
-  return ended.ok() ? ended.out.substr(0, ended.out.find('\n')) : "";
+std::string FirstOutputLineOf(const std::vector<std::string>& words) {
+  const posix::ProcessResult ended = posix::RunProgram(
+      {.argv = words, .working_dir = "", .capture_stdout = true});
+  return ended.ok() ? ended.stdout_text.substr(0, ended.stdout_text.find('\n'))
+                    : "";
 }
 
 }  // namespace wringer::sim

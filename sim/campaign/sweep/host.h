@@ -14,7 +14,7 @@ bool IsOnPath(const std::string& program);
 int Cores();
 
 // The first line of a program's output, or "" if it failed.
-std::string FirstLineOf(const std::vector<std::string>& words);
+std::string FirstOutputLineOf(const std::vector<std::string>& words);
 
 }  // namespace wringer::sim
 

@@ -35,10 +35,10 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
   // The bug of a regression may be fixed already. One that kills a worker would
   // kill this process too.
   if (is_saved &&
-      (!request.known || match->front().rule.starts_with("engine/")))
+      (!request.mark_as_known || match->front().rule.starts_with("engine/")))
     return scenario;
   WR_ASSIGN_OR_RETURN(const FinishedRun run, RunOnce(scenario, *scenario.seed));
-  if (run.verdict.failing() == nullptr) {
+  if (run.verdict.failing_violation() == nullptr) {
     return absl::FailedPreconditionError(
         absl::StrCat("there is nothing to keep: seed ",
                      SeedText(*scenario.seed), " of ", request.path,
@@ -46,8 +46,8 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
                      "`fuzz` has found, give its name"));
   }
   std::vector<Verdict> verdicts = {run.verdict};
-  const ParseResult original =
-      Load((fs::path(request.path).parent_path() / kOriginalFile).string(), {});
+  const ParseResult original = LoadScenarioFile(
+      (fs::path(request.path).parent_path() / kOriginalFile).string(), {});
   if (is_saved && original.ok() && original.scenario->seed) {
     WR_ASSIGN_OR_RETURN(FinishedRun found,
                         RunOnce(*original.scenario, *original.scenario->seed));
@@ -71,8 +71,8 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
   return MakeCapsule(run.judged(), std::move(about));
 }
 
-std::string KnownText(const CapsuleSpec& saved,
-                      const std::vector<Signature>& match) {
+std::string KnownTableToml(const CapsuleSpec& saved,
+                           const std::vector<Signature>& match) {
   std::string text =
       "# A run is known if each of its violations matches a row. An omitted "
       "key matches\n"
@@ -92,8 +92,8 @@ std::string KnownText(const CapsuleSpec& saved,
   return text + "]\n\n";
 }
 
-std::string KeptText(Scenario kept, std::vector<std::string> scenarios,
-                     const std::string& known) {
+std::string KeptFailureToml(Scenario kept, std::vector<std::string> scenarios,
+                            const std::string& known) {
   const CapsuleSpec saved = *std::exchange(kept.capsule, std::nullopt);
   if (const HostSystem* host = HostSystemOf(kept)) host->RemoveHostInfo(&kept);
   kept.name = FailureName(*saved.signature);
@@ -107,7 +107,7 @@ std::string KeptText(Scenario kept, std::vector<std::string> scenarios,
       saved.shrunk_from ? saved.shrunk_from->seed : *kept.seed;
   kept.regression = RegressionSpec{
       saved.signature->rule,
-      absl::StrCat("seed ", SeedText(seed), ", ", Build().commit), "",
+      absl::StrCat("seed ", SeedText(seed), ", ", GetBuildInfo().commit), "",
       std::move(scenarios)};
   return absl::StrCat("# Kept by `wringer keep`. Its signature: ",
                       SignatureText(*saved.signature), "\n\n", known,
@@ -120,7 +120,7 @@ std::string KeptPathOf(const Signature& signature,
   const std::string stem =
       absl::StrCat(KeptDirectoryOf(scenario_path), "/", FailureName(signature));
   const std::string path = stem + ".toml";
-  const ParseResult other = Load(path, {});
+  const ParseResult other = LoadScenarioFile(path, {});
   const bool is_taken =
       other.ok() && IsKept(path, *other.scenario) &&
       !KeptFailure{path, *other.scenario}.BelongsTo(scenario_path);
@@ -172,7 +172,7 @@ std::vector<KeptFailure> LoadKeptFailures(
   std::vector<KeptFailure> all;
   for (const ScenarioEntry& entry :
        ListScenarios(directory).value_or(std::vector<ScenarioEntry>())) {
-    ParseResult loaded = Load(entry.path, {});
+    ParseResult loaded = LoadScenarioFile(entry.path, {});
     absl::c_move(loaded.diagnostics, std::back_inserter(*diagnostics));
     if (!loaded.ok() || !IsKept(entry.path, *loaded.scenario)) continue;
     for (const std::string& name : loaded.scenario->regression->scenarios) {
@@ -195,7 +195,7 @@ absl::StatusOr<std::vector<std::string>> KeepFailure(
   std::vector<Signature> match;
   WR_ASSIGN_OR_RETURN(const Scenario capsule, CapsuleToKeep(request, &match));
   const CapsuleSpec& saved = *capsule.capsule;
-  if (saved.signature->rule == kNotSeen)
+  if (saved.signature->rule == kViolationNotSeen)
     return absl::FailedPreconditionError(
         "a violation can be kept, not its absence");
   // The names of the scenarios, by the file that is kept for them.
@@ -231,8 +231,9 @@ absl::StatusOr<std::vector<std::string>> KeepFailure(
       WR_RETURN_IF_ERROR(
           CreateDirectories(fs::path(file).parent_path().string()));
     WR_RETURN_IF_ERROR(WriteFile(
-        file, KeptText(capsule, names,
-                       request.known ? KnownText(saved, match) : "")));
+        file, KeptFailureToml(
+                  capsule, names,
+                  request.mark_as_known ? KnownTableToml(saved, match) : "")));
     written.push_back(file);
   }
   if (written.empty())

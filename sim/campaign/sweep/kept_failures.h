@@ -47,7 +47,7 @@ std::vector<KeptFailure> LoadKeptFailures(
 struct KeepRequest {
   std::string path;   // of a capsule, or of a scenario that fails
   Scenario scenario;  // its content, with the seed set
-  bool known = false;
+  bool mark_as_known = false;
   std::string output{};  // a file; empty: in the `kept` directories
 };
 

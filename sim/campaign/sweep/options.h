@@ -11,8 +11,9 @@ namespace wringer::sim {
 
 // For commands that can draw their scenario from the seed.
 struct SwarmFlags {
-  bool on = false;        // `fuzz`, or the older --swarm
-  bool beyond = false;    // --beyond: also more faults than the design survives
+  bool enabled = false;  // `fuzz`, or the older --swarm
+  // --beyond: also more faults than the design survives.
+  bool beyond_fault_tolerance = false;
   std::string feature{};  // --feature: give all runs to this feature
   bool operator==(const SwarmFlags&) const = default;
 };
@@ -32,13 +33,13 @@ struct SweepOptions {
   std::uint64_t first_seed = 1;
   // Unset: the sweep ends with --for or --runs, or else after 100 seeds.
   std::optional<std::uint64_t> last_seed;
-  std::optional<std::int64_t> real_ns;        // --for
-  std::optional<std::uint64_t> runs;          // --runs
-  bool began_with_budget = false;             // resumed: had --for or --runs
-  int workers = 0;                            // 0: one for each core
-  std::optional<std::uint64_t> worker_bytes;  // unset: 2 GiB
+  std::optional<std::int64_t> time_budget_ns;  // --for
+  std::optional<std::uint64_t> runs;           // --runs
+  bool began_with_budget = false;              // resumed: had --for or --runs
+  int workers = 0;                             // 0: one for each core
+  std::optional<std::uint64_t> worker_bytes;   // unset: 2 GiB
   // A run that takes longer counts as hung. Unset: the limits of the scenarios.
-  std::optional<std::int64_t> run_ns;
+  std::optional<std::int64_t> run_limit_ns;
   std::vector<std::string> settings;
   bool seeds_from_commit = false;  // --seeds commit
   PartFlags parts;
@@ -52,9 +53,10 @@ struct SweepOptions {
 };
 
 struct ScoreOptions {
-  std::vector<std::string> mutants;     // none: all of them
-  std::uint64_t runs = 100;             // at most, for each mutant
-  std::optional<std::int64_t> real_ns;  // --for: start no run after this time
+  std::vector<std::string> mutants;  // none: all of them
+  std::uint64_t runs = 100;          // at most, for each mutant
+  // --for: start no run after this time.
+  std::optional<std::int64_t> time_budget_ns;
   std::uint64_t first_seed = 1;
   int workers = 0;                    // 0: one for each core
   std::vector<std::string> settings;  // for every run
@@ -65,9 +67,9 @@ struct CompareOptions {
   std::string scenario;
   std::vector<std::string> axes;      // --axis KEY=A,B; instead of the [matrix]
   std::vector<std::string> settings;  // --set KEY=VALUE, for every design
-  std::vector<std::string> needs;     // --where: what a design must meet
-  std::vector<std::string> best;      // --best: measures to choose by
-  std::string rates;                  // --a-year: how often nodes fail
+  std::vector<std::string> constraints;      // --where: what a design must meet
+  std::vector<std::string> ranking_metrics;  // --best: measures to choose by
+  std::string yearly_failure_rates;          // --a-year: how often nodes fail
   std::uint64_t first_seed = 1;
   std::optional<std::uint64_t> seeds;  // for each design
   int workers = 0;                     // 0: one for each core

@@ -29,28 +29,28 @@ std::string CacheDirectoryOf(const Scenario& probe) {
   return root.empty() ? "" : root + "/probes";
 }
 
-std::string EntryOf(const Scenario& probe) {
+std::string CacheEntryPath(const Scenario& probe) {
   return absl::StrCat(CacheDirectoryOf(probe), "/",
                       absl::Hex(Hash64(DumpScenario(probe)), absl::kZeroPad16));
 }
 
 // Without a cache, later commands are only slower.
-void WriteEntry(const Scenario& probe, const RunResult& result,
-                const std::vector<Site>& reached) {
+void WriteCacheEntry(const Scenario& probe, const RunResult& result,
+                     const std::vector<Site>& reached) {
   RunRecord record;
   record.build = BuildId();
   record.reached = reached;
   Scenario with_host = probe;
   HostSystemOf(probe)->RecordHostInfo(result, &with_host);
   CreateDirectories(CacheDirectoryOf(probe)).IgnoreError();
-  WriteFile(EntryOf(probe),
+  WriteFile(CacheEntryPath(probe),
             absl::StrCat(EncodeRecord(record), "\n", DumpScenario(with_host)))
       .IgnoreError();
 }
 
-std::optional<std::vector<Site>> ReadEntry(const Scenario& probe) {
+std::optional<std::vector<Site>> ReadCacheEntry(const Scenario& probe) {
   if (CacheDirectoryOf(probe).empty()) return std::nullopt;
-  const absl::StatusOr<std::string> text = ReadFile(EntryOf(probe));
+  const absl::StatusOr<std::string> text = ReadFile(CacheEntryPath(probe));
   if (!text.ok()) return std::nullopt;
   const std::pair<Slice, Slice> parts =
       absl::StrSplit(*text, absl::MaxSplits('\n', 1));
@@ -69,16 +69,17 @@ std::optional<std::vector<Site>> ReadEntry(const Scenario& probe) {
 std::vector<Site> RunInChild(const Scenario& probe) {
   std::vector<Site> reached;
   std::optional<std::uint64_t> job = 0;
-  WorkerPool({.job_real_ns = probe.run.limits.wall},
+  WorkerPool({.job_timeout_ns = probe.run.limits.wall},
              [&probe](std::uint64_t) {
-               RunRequest run{
-                   .scenario = probe, .seed = *probe.seed, .replay = ""};
+               RunRequest run{.scenario = probe,
+                              .seed = *probe.seed,
+                              .replay_command = ""};
                CacheIfProbe(&run);
                return EncodeRecord(RunAndJudge(run));
              })
       .Run([&job] { return std::exchange(job, std::nullopt); },
            [&reached](const JobResult& result) {
-             if (result.fate != JobOutcome::kCompleted) return;
+             if (result.outcome != JobOutcome::kCompleted) return;
              reached =
                  DecodeRecord(result.output).value_or(RunRecord{}).reached;
            },
@@ -93,43 +94,45 @@ Probes::Probes(const Scenario* base, SwarmFlags flags)
 
 ParseResult Probes::Generate(std::uint64_t seed) {
   return GenerateRun(base_, seed,
-                     {.beyond = flags_.beyond,
+                     {.beyond_tolerance = flags_.beyond_fault_tolerance,
                       .feature = flags_.feature,
                       .sites = &SitesUpTo(swarm::LastProbeFor(seed))});
 }
 
-void Probes::Learn(std::uint64_t seed, const RunRecord& record) {
-  if (swarm::IsProbe(seed)) reached_.try_emplace(seed, record.reached);
+void Probes::RecordReachedSites(std::uint64_t seed, const RunRecord& record) {
+  if (swarm::IsProbeSeed(seed))
+    sites_by_seed_.try_emplace(seed, record.reached);
 }
 
-void Probes::Complete(std::uint64_t last) {
+void Probes::EnsureProbedUpTo(std::uint64_t last) {
   for (std::uint64_t seed = 1; has_probes_ && seed <= last; ++seed) {
-    if (reached_.contains(seed)) continue;
+    if (sites_by_seed_.contains(seed)) continue;
     const ParseResult probe = Generate(seed);
-    std::vector<Site>& reached = reached_[seed];
+    std::vector<Site>& reached = sites_by_seed_[seed];
     if (!probe.ok()) continue;  // the run of this seed reports the error
-    std::optional<std::vector<Site>> cached = ReadEntry(*probe.scenario);
+    std::optional<std::vector<Site>> cached = ReadCacheEntry(*probe.scenario);
     reached = cached ? *std::move(cached) : RunInChild(*probe.scenario);
   }
 }
 
 const std::vector<Site>& Probes::SitesUpTo(std::uint64_t last) {
-  if (const auto known = merged_.find(last); known != merged_.end())
+  if (const auto known = sites_up_to_seed_.find(last);
+      known != sites_up_to_seed_.end())
     return known->second;
-  Complete(last);
+  EnsureProbedUpTo(last);
   swarm::SiteTable table;
-  for (const auto& [seed, reached] : reached_) {
+  for (const auto& [seed, reached] : sites_by_seed_) {
     if (seed <= last) table.AddRun(reached);
   }
-  return merged_[last] = table.Merged();
+  return sites_up_to_seed_[last] = table.Merged();
 }
 
 void CacheIfProbe(RunRequest* run) {
   const Scenario& probe = run->scenario;
-  if (!swarm::IsProbe(run->seed) || CacheDirectoryOf(probe).empty()) return;
+  if (!swarm::IsProbeSeed(run->seed) || CacheDirectoryOf(probe).empty()) return;
   run->on_sites = [&probe](const RunResult& result,
                            const std::vector<Site>& reached) {
-    WriteEntry(probe, result, reached);
+    WriteCacheEntry(probe, result, reached);
   };
 }
 

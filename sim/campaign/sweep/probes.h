@@ -28,10 +28,10 @@ class Probes {
 
   // Call it with the record of any generated run. A probe that has crashed or
   // hung has reached nothing.
-  void Learn(std::uint64_t seed, const RunRecord& record);
+  void RecordReachedSites(std::uint64_t seed, const RunRecord& record);
 
   // Makes sure that the sites of the probes up to `last` are known.
-  void Complete(std::uint64_t last);
+  void EnsureProbedUpTo(std::uint64_t last);
 
  private:
   const std::vector<swarm::Site>& SitesUpTo(std::uint64_t last);
@@ -39,8 +39,9 @@ class Probes {
   const Scenario& base_;
   const SwarmFlags flags_;
   const bool has_probes_;
-  std::map<std::uint64_t, std::vector<swarm::Site>> reached_;  // by seed
-  std::map<std::uint64_t, std::vector<swarm::Site>> merged_;   // by last seed
+  std::map<std::uint64_t, std::vector<swarm::Site>> sites_by_seed_;  // by seed
+  // By last seed.
+  std::map<std::uint64_t, std::vector<swarm::Site>> sites_up_to_seed_;
 };
 
 // If `run` is a probe of programs, makes it write its sites to the user's

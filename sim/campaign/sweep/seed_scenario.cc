@@ -15,24 +15,26 @@
 namespace wringer::sim {
 namespace {
 
-ParseResult Draw(const SwarmFlags& flags, const Scenario& base,
-                 std::uint64_t seed, bool probes) {
-  if (!flags.on) return {base, {}};
+ParseResult DrawScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
+                               std::uint64_t seed, bool probes) {
+  if (!flags.enabled) return {base, {}};
   if (probes) return Probes(&base, flags).Generate(seed);
-  return GenerateRun(base, seed, {flags.beyond, flags.feature, probes});
+  return GenerateRun(base, seed,
+                     {flags.beyond_fault_tolerance, flags.feature, probes});
 }
 
 }  // namespace
 
 ParseResult LoadSwarm(const std::string& path,
                       const std::vector<std::string>& settings) {
-  if (!path.empty() && path != kSwarmPath) return Load(path, settings);
+  if (!path.empty() && path != kSwarmPath)
+    return LoadScenarioFile(path, settings);
   // The settings need not fit the defaults, because those are drawn.
-  ParseResult base = WithoutPasswords(
-      ParseScenario("format = 1\nname = \"swarm\"\n", kSwarmPath,
-                    {.settings = settings, .across = false, .is_file = false}));
+  ParseResult base = WithoutPasswords(ParseScenario(
+      "format = 1\nname = \"swarm\"\n", kSwarmPath,
+      {.settings = settings, .run_cross_checks = false, .is_file = false}));
   if (!base.ok()) return base;
-  for (const Slice key : StatedKeys(base.scenario->expect)) {
+  for (const Slice key : NonDefaultExpectKeys(base.scenario->expect)) {
     if (ClassOfExpectation(key) != ExpectationClass::kOutcome) continue;
     base.diagnostics.push_back(base.scenario->source.ErrorAt(
         absl::StrCat("expect.", key),
@@ -45,17 +47,17 @@ ParseResult LoadSwarm(const std::string& path,
 
 ParseResult ScenarioOfSeed(const SwarmFlags& flags, const Scenario& base,
                            std::uint64_t seed) {
-  return Draw(flags, base, seed, /*probes=*/true);
+  return DrawScenarioOfSeed(flags, base, seed, /*probes=*/true);
 }
 
 ParseResult UnprobedScenarioOfSeed(const SwarmFlags& flags,
                                    const Scenario& base, std::uint64_t seed) {
-  return Draw(flags, base, seed, /*probes=*/false);
+  return DrawScenarioOfSeed(flags, base, seed, /*probes=*/false);
 }
 
 ParseResult ScenarioOfFatalSeed(const SwarmFlags& flags, const Scenario& base,
                                 std::uint64_t seed) {
-  if (!flags.on) return {base, {}};
+  if (!flags.enabled) return {base, {}};
   bool survives = false;
   std::optional<std::uint64_t> job = 0;
   WorkerPool({},
@@ -65,14 +67,14 @@ ParseResult ScenarioOfFatalSeed(const SwarmFlags& flags, const Scenario& base,
              })
       .Run([&job] { return std::exchange(job, std::nullopt); },
            [&survives](const JobResult& result) {
-             survives = result.fate == JobOutcome::kCompleted;
+             survives = result.outcome == JobOutcome::kCompleted;
            },
            [] { return true; });
-  return Draw(flags, base, seed, /*probes=*/survives);
+  return DrawScenarioOfSeed(flags, base, seed, /*probes=*/survives);
 }
 
 std::string SwarmFlagsText(const SwarmFlags& flags) {
-  return absl::StrCat(flags.beyond ? " --beyond" : "",
+  return absl::StrCat(flags.beyond_fault_tolerance ? " --beyond" : "",
                       flags.feature.empty() ? "" : " --feature ",
                       flags.feature);
 }
@@ -80,10 +82,10 @@ std::string SwarmFlagsText(const SwarmFlags& flags) {
 std::string RunCommandLine(Slice command, const SwarmFlags& swarm,
                            const std::string& path, std::uint64_t seed,
                            const std::vector<std::string>& settings) {
-  return absl::StrCat(ProgramName(), " ", swarm.on ? "fuzz" : command,
+  return absl::StrCat(ProgramName(), " ", swarm.enabled ? "fuzz" : command,
                       SwarmFlagsText(swarm),
                       path.empty() ? "" : " " + ShellQuoted(path), " --seed ",
-                      SeedText(seed), SetFlags(settings));
+                      SeedText(seed), FormatSetFlags(settings));
 }
 
 }  // namespace wringer::sim

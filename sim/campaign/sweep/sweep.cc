@@ -32,23 +32,25 @@ constexpr std::uint64_t kPassedRunsPerReplay = 50;
 constexpr std::size_t kMaxPassedReplays = 16;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 
-CampaignOptions LimitsOf(const SweepOptions& options, const SeedPlan& plan,
-                         std::optional<Part> part) {
+CampaignOptions CampaignOptionsOf(const SweepOptions& options,
+                                  const SeedPlan& plan,
+                                  std::optional<Part> part) {
   CampaignOptions limits;
   limits.pool.workers = options.workers > 0 ? options.workers : Cores();
-  limits.pool.worker_bytes = kDefaultWorkerBytes;
-  limits.pool.job_real_ns = 0;
+  limits.pool.max_worker_bytes = kDefaultWorkerBytes;
+  limits.pool.job_timeout_ns = 0;
   for (const PlannedScenario& planned : plan.scenarios()) {
     if (HostSystemOf(planned.scenario) != nullptr)
-      limits.pool.worker_bytes = kWorkerBytesWithPrograms;
-    limits.pool.job_real_ns = std::max<std::int64_t>(
-        limits.pool.job_real_ns, planned.scenario.run.limits.wall);
+      limits.pool.max_worker_bytes = kWorkerBytesWithPrograms;
+    limits.pool.job_timeout_ns = std::max<std::int64_t>(
+        limits.pool.job_timeout_ns, planned.scenario.run.limits.wall);
   }
-  if (options.worker_bytes) limits.pool.worker_bytes = *options.worker_bytes;
-  if (options.run_ns) limits.pool.job_real_ns = *options.run_ns;
-  limits.real_ns = options.real_ns;
-  limits.runs = options.runs;
-  if (options.swarm.on && options.real_ns > 0)
+  if (options.worker_bytes)
+    limits.pool.max_worker_bytes = *options.worker_bytes;
+  if (options.run_limit_ns) limits.pool.job_timeout_ns = *options.run_limit_ns;
+  limits.time_budget_ns = options.time_budget_ns;
+  limits.max_runs = options.runs;
+  if (options.swarm.enabled && options.time_budget_ns > 0)
     limits.min_runs = plan.scenarios().size();
   limits.part = part;
   limits.build = BuildId();
@@ -59,7 +61,7 @@ CampaignOptions LimitsOf(const SweepOptions& options, const SeedPlan& plan,
 std::string RepeatCommandLine(const SweepOptions& options,
                               const SweepOutcome& o) {
   std::string line =
-      absl::StrCat(ProgramName(), options.swarm.on ? " fuzz" : " sweep",
+      absl::StrCat(ProgramName(), options.swarm.enabled ? " fuzz" : " sweep",
                    SwarmFlagsText(options.swarm));
   for (const std::string& path : options.scenarios) {
     absl::StrAppend(&line, " ", ShellQuoted(path));
@@ -68,15 +70,15 @@ std::string RepeatCommandLine(const SweepOptions& options,
   for (const auto& [path, scenario] : o.tally->scenarios) {
     const PlannedScenario* const planned = o.plan->Find(path);
     const std::uint64_t early =
-        planned == nullptr ? 0 : o.plan->EarlyProbesOf(*planned);
+        planned == nullptr ? 0 : o.plan->EarlyProbeCount(*planned);
     seeds = std::max(seeds + early, scenario.runs) - early;
   }
   absl::StrAppend(
       &line, " --seeds ", SeedText(options.first_seed), "..",
       SeedText(options.last_seed.value_or(options.first_seed + seeds - 1)));
-  line += SetFlags(options.settings);
-  if (options.run_ns) {
-    absl::StrAppend(&line, " --run-limit ", *options.run_ns, "ns");
+  line += FormatSetFlags(options.settings);
+  if (options.run_limit_ns) {
+    absl::StrAppend(&line, " --run-limit ", *options.run_limit_ns, "ns");
   }
   if (options.worker_bytes) {
     absl::StrAppend(&line, " --worker-memory ", *options.worker_bytes, "B");
@@ -118,8 +120,8 @@ Sweep::Sweep(const SweepOptions* options, const SeedPlan* plan,
     : options_(*options),
       plan_(*plan),
       results_(*results),
-      limits_(LimitsOf(*options, *plan, part)),
-      campaign_(limits_, plan, results,
+      campaign_options_(CampaignOptionsOf(*options, *plan, part)),
+      campaign_(campaign_options_, plan, results,
                 [this](const PlannedScenario& planned, std::uint64_t seed) {
                   return RunSeed(planned, seed);
                 }) {
@@ -128,14 +130,14 @@ Sweep::Sweep(const SweepOptions* options, const SeedPlan* plan,
       probes_.try_emplace(planned.path, &planned.scenario, options->swarm);
   }
   // Only a part lacks probes here, because other parts have made them.
-  campaign_.set_prepare([this](std::uint64_t last_probe) {
-    for (auto& [path, probes] : probes_) probes.Complete(last_probe);
+  campaign_.set_on_probes_done([this](std::uint64_t last_probe) {
+    for (auto& [path, probes] : probes_) probes.EnsureProbedUpTo(last_probe);
   });
 }
 
 SwarmFlags Sweep::FlagsOf(const PlannedScenario& planned) const {
-  return planned.as_written.empty() && !planned.is_kept() ? options_.swarm
-                                                          : SwarmFlags{};
+  return planned.unfuzzed_path.empty() && !planned.is_kept() ? options_.swarm
+                                                             : SwarmFlags{};
 }
 
 std::string Sweep::RunCommandLineOf(const PlannedScenario& planned,
@@ -151,7 +153,7 @@ std::string Sweep::RunCommandLineOf(const PlannedScenario& planned,
 bool Sweep::ForcesFullEnding(const PlannedScenario& planned,
                              std::uint64_t seed) const {
   const Scenario& base = planned.scenario;
-  return seed == options_.first_seed && FlagsOf(planned).on &&
+  return seed == options_.first_seed && FlagsOf(planned).enabled &&
          SchemaOf(base).HasKey("run.ending") &&
          (!swarm::HasFullEnding(seed) || base.run.ending != Ending::kFull);
 }
@@ -170,7 +172,7 @@ RunRecord Sweep::RunSeed(const PlannedScenario& planned, std::uint64_t seed) {
   if (ForcesFullEnding(planned, seed)) run.scenario->run.ending = Ending::kFull;
   const std::int64_t probe_cpu_ns = CpuNanosWithChildren() - began;
   const bool is_one_of_many =
-      !planned.is_kept() && (options_.swarm.on || !planned.pinned);
+      !planned.is_kept() && (options_.swarm.enabled || !planned.pinned_seed);
   RunRequest one{*run.scenario,  seed,     RunCommandLineOf(planned, seed),
                  is_one_of_many, &stacks_, &coverage_,
                  planned.known};
@@ -185,18 +187,20 @@ RunRecord Sweep::RunSeed(const PlannedScenario& planned, std::uint64_t seed) {
 }
 
 void Sweep::OnRecord(const RunRecord& record) {
-  const RunName run(record.seed, record.scenario);
-  if (record.build != limits_.build ||
+  const RunKey run(record.seed, record.scenario);
+  if (record.build != campaign_options_.build ||
       plan_.Find(record.scenario)->identity != record.identity) {
-    if (record.verdict == RunVerdict::kFailed) outdated_.insert(run);
+    if (record.verdict == RunVerdict::kFailed)
+      outdated_failed_runs_.insert(run);
     return;
   }
   if (const auto probes = probes_.find(record.scenario);
       probes != probes_.end())
-    probes->second.Learn(record.seed, record);
+    probes->second.RecordReachedSites(record.seed, record);
   if (record.verdict == RunVerdict::kPassed) {
-    passed_[run] = record.digest;
-    if (passed_.size() > kMaxPassedReplays) passed_.erase(passed_.begin());
+    passed_run_digests_[run] = record.digest;
+    if (passed_run_digests_.size() > kMaxPassedReplays)
+      passed_run_digests_.erase(passed_run_digests_.begin());
   }
 }
 
@@ -204,12 +208,12 @@ void Sweep::OnRecord(const RunRecord& record) {
 // worker leaves state behind for the next, as rand() does.
 void Sweep::RepeatPassedRuns(const SweepEnd& end, SweepOutcome* outcome) {
   const Tally& tally = campaign_.tally();
-  std::vector<std::pair<RunName, std::uint64_t>> runs(passed_.rbegin(),
-                                                      passed_.rend());
+  std::vector<std::pair<RunKey, std::uint64_t>> runs(
+      passed_run_digests_.rbegin(), passed_run_digests_.rend());
   runs.resize(std::min<std::size_t>(
       runs.size(),
       1 + (tally.passed() + tally.expected) / kPassedRunsPerReplay));
-  WorkerPool pool(limits_.pool, [&](std::uint64_t job) {
+  WorkerPool pool(campaign_options_.pool, [&](std::uint64_t job) {
     const auto& [seed, path] = runs[job].first;
     return EncodeRecord(RunSeed(*plan_.Find(path), seed));
   });
@@ -218,29 +222,31 @@ void Sweep::RepeatPassedRuns(const SweepEnd& end, SweepOutcome* outcome) {
       [&] { return next < runs.size() ? std::optional(next++) : std::nullopt; },
       [&](const JobResult& result) {
         // A busy machine or a `kill` says nothing about determinism.
-        if (result.fate == JobOutcome::kHung || KilledFromOutside(result))
+        if (result.outcome == JobOutcome::kHung || KilledFromOutside(result))
           return;
         const auto record = DecodeRecord(result.output);
         const auto& [run, digest] = runs[result.job];
         if (record.ok() && record->digest == digest &&
             record->verdict == RunVerdict::kPassed)
           return;
-        outcome->unstable.push_back(absl::StrCat(
+        outcome->nondeterministic_runs.push_back(absl::StrCat(
             "the passing seed ", SeedText(run.first), " of ", run.second));
       },
       [&] { return end.tick("", next); });
 }
 
-CapsuleSpec Sweep::OriginOf(const Bucket& bucket) const {
+CapsuleSpec Sweep::OriginOf(const FailureBucket& bucket) const {
   CapsuleSpec origin;
   origin.signature = bucket.signature;
   std::set<std::string> files;
   for (const auto& [path, place] : bucket.scenarios) {
     const PlannedScenario& planned = *plan_.Find(path);
-    files.insert(planned.kept_for.begin(), planned.kept_for.end());
+    files.insert(planned.parent_scenarios.begin(),
+                 planned.parent_scenarios.end());
     if (!planned.is_kept()) files.insert(planned.file());
     const std::uint64_t runs = campaign_.tally().scenarios.at(path).runs;
-    if (planned.pinned || place.count * origin.runs < origin.failed_runs * runs)
+    if (planned.pinned_seed ||
+        place.count * origin.runs < origin.failed_runs * runs)
       continue;
     origin.runs = runs;
     origin.failed_runs = place.count;
@@ -251,7 +257,7 @@ CapsuleSpec Sweep::OriginOf(const Bucket& bucket) const {
 
 absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
                          SweepFailure* failure, SweepOutcome* outcome) {
-  const Bucket& bucket = *failure->bucket;
+  const FailureBucket& bucket = *failure->bucket;
   const FailureExample& example = bucket.examples[0];
   const PlannedScenario& planned = *plan_.Find(example.scenario);
   // A run that has killed its worker would kill this process too.
@@ -263,23 +269,24 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
   if (ForcesFullEnding(planned, example.seed))
     scenario.run.ending = Ending::kFull;
   // The sweep checks the marks over all runs, so one run need not reach them.
-  if (options_.swarm.on || !planned.pinned) scenario.expect.marks.clear();
-  if (bucket.signature.rule == kEngineHang && options_.run_ns)
-    scenario.run.limits.wall = *options_.run_ns;
+  if (options_.swarm.enabled || !planned.pinned_seed)
+    scenario.expect.marks.clear();
+  if (bucket.signature.rule == kEngineHang && options_.run_limit_ns)
+    scenario.run.limits.wall = *options_.run_limit_ns;
   failure->directory = results_.File("findings/" + failure->name);
   const std::string reference =
       end.reference(failure->name, failure->directory);
-  failure->replay = absl::StrCat(ProgramName(), " replay ", reference);
+  failure->replay_command = absl::StrCat(ProgramName(), " replay ", reference);
   const auto is_kept = [this](const auto& place) {
     return plan_.Find(place.first)->is_kept();
   };
-  if (bucket.signature.rule != kNotSeen &&
+  if (bucket.signature.rule != kViolationNotSeen &&
       absl::c_none_of(bucket.scenarios, is_kept)) {
-    failure->keep =
+    failure->keep_command =
         absl::StrCat(ProgramName(), " keep ", reference, " --known");
   }
   const FindingLocation place{failure->directory, planned.file(),
-                              failure->replay, OriginOf(bucket)};
+                              failure->replay_command, OriginOf(bucket)};
   std::error_code error;
   std::filesystem::remove_all(place.directory,
                               error);  // of an earlier --resume
@@ -287,11 +294,11 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
                                       example.summary, place));
   if (is_fatal || !may_rerun) return absl::OkStatus();
   WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(scenario, example.seed));
-  if (!run.whole()) return absl::OkStatus();
+  if (!run.ran_to_end()) return absl::OkStatus();
   if (run.result.digest != example.digest || !run.verdict.failed()) {
-    if (outdated_.contains({example.seed, example.scenario}))
+    if (outdated_failed_runs_.contains({example.seed, example.scenario}))
       return absl::OkStatus();
-    outcome->unstable.push_back(failure->name);
+    outcome->nondeterministic_runs.push_back(failure->name);
     outcome->divergence = NondeterminismText(scenario, example.seed);
     return absl::OkStatus();
   }
@@ -303,7 +310,7 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
       SavedFinding saved,
       SaveFinding(run, place, {options_.reruns, workers(), tick}));
   if (!saved.divergence.empty()) {
-    outcome->unstable.push_back(failure->name);
+    outcome->nondeterministic_runs.push_back(failure->name);
     outcome->divergence = saved.divergence;
   }
   failure->headline = saved.report.headline;
@@ -316,9 +323,11 @@ absl::Status Sweep::SaveFailures(const SweepEnd& end, SweepOutcome* outcome) {
   std::vector<SweepFailure>& failures = outcome->failures;
   for (const auto& [name, bucket] : campaign_.tally().buckets) {
     const FailureExample& example = bucket.examples[0];
-    failures.push_back({&bucket, name, example.summary, "",
-                        outcome->replay_of({example.seed, example.scenario})});
-    if (!outdated_.contains({example.seed, example.scenario})) continue;
+    failures.push_back(
+        {&bucket, name, example.summary, "",
+         outcome->replay_command_of({example.seed, example.scenario})});
+    if (!outdated_failed_runs_.contains({example.seed, example.scenario}))
+      continue;
     outcome->warnings.push_back(name +
                                 " was found before the build or the scenario "
                                 "changed, so its replay may differ");
@@ -340,10 +349,10 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
   SweepOutcome outcome;
   outcome.plan = &plan_;
   outcome.tally = &tally;
-  outcome.resumed = campaign_.resumed();
-  outcome.torn = campaign_.torn();
-  outcome.lost = campaign_.lost();
-  outcome.missing = end.missing;
+  outcome.resumed = campaign_.resumed_runs();
+  outcome.corrupt_lines = campaign_.corrupt_lines();
+  outcome.lost = campaign_.lost_runs();
+  outcome.missing_parts = end.missing_parts;
   outcome.unfinished = end.unfinished;
   outcome.real_ns = end.real_ns;
   // With parts, the number of workers is unknown; this is the average.
@@ -353,17 +362,17 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
           : int(std::max<std::int64_t>(
                 1, tally.real_ns / std::max<std::int64_t>(1, end.real_ns)));
   outcome.interrupted = !end.tick("", 0);
-  outcome.generated = options_.swarm.on;
-  outcome.folder = results_.path();
+  outcome.is_fuzzing = options_.swarm.enabled;
+  outcome.results_directory = results_.path();
   outcome.command = RepeatCommandLine(options_, outcome);
-  outcome.replay_of = [this](const RunName& run) {
+  outcome.replay_command_of = [this](const RunKey& run) {
     return RunCommandLineOf(*plan_.Find(run.second), run.first);
   };
-  if (!options_.swarm.on)
-    outcome.without_effect = tally.WithoutEffect(kMinIdleFaults);
-  outcome.untested = UntestedScenarios(plan_, tally);
-  outcome.unreached = tally.UnreachedMutants();
-  outcome.known = KnownResults(plan_, tally);
+  if (!options_.swarm.enabled)
+    outcome.without_effect = tally.FaultKindsWithoutEffect(kMinIdleFaults);
+  outcome.untested_scenarios = UntestedScenarios(plan_, tally);
+  outcome.unreached_mutants = tally.UnreachedMutants();
+  outcome.known = KnownFailureResults(plan_, tally);
   const std::int64_t after_runs = CpuNanosWithChildren();
   outcome.cpu = {.runs_ns = tally.cpu_ns - tally.probe_cpu_ns,
                  .probes_ns = tally.probe_cpu_ns};
@@ -371,9 +380,9 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
   if (options_.parts.parts == 0)
     outcome.cpu.other_ns =
         std::max<std::int64_t>(0, after_runs - campaign_.own_cpu_ns());
-  if (!outcome.interrupted && end.missing.empty()) {
+  if (!outcome.interrupted && end.missing_parts.empty()) {
     outcome.marks_missed = MarksMissed(plan_, tally);
-    outcome.steps = StepsMissed(plan_, tally);
+    outcome.missed_steps = StepsMissed(plan_, tally);
     RepeatPassedRuns(end, &outcome);
   }
   const std::int64_t after_replays = CpuNanosWithChildren();

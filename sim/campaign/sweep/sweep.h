@@ -22,8 +22,8 @@ namespace wringer::sim {
 // How the runs of a sweep have ended.
 struct SweepEnd {
   std::int64_t real_ns = 0;
-  std::vector<Part> missing{};  // parts that did not end
-  bool unfinished = false;      // see SweepOutcome
+  std::vector<Part> missing_parts{};  // parts that did not end
+  bool unfinished = false;            // see SweepOutcome
   // Returns how a command line refers to the finding with this name and
   // directory.
   std::function<std::string(const std::string&, const std::string&)>
@@ -42,7 +42,7 @@ class Sweep {
         const ResultsDir* results, std::optional<Part> part);
 
   Campaign& campaign() { return campaign_; }
-  int workers() const { return limits_.pool.workers; }
+  int workers() const { return campaign_options_.pool.workers; }
   // Call it with each record of the campaign.
   void OnRecord(const RunRecord& record);
 
@@ -66,21 +66,21 @@ class Sweep {
   absl::Status SaveFailures(const SweepEnd& end, SweepOutcome* outcome);
   absl::Status Save(const SweepEnd& end, bool may_rerun, SweepFailure* failure,
                     SweepOutcome* outcome);
-  CapsuleSpec OriginOf(const Bucket& bucket) const;
+  CapsuleSpec OriginOf(const FailureBucket& bucket) const;
 
   const SweepOptions& options_;
   const SeedPlan& plan_;
   const ResultsDir& results_;
-  const CampaignOptions limits_;
+  const CampaignOptions campaign_options_;
   Campaign campaign_;
   std::map<std::string, Probes> probes_;  // by path, if it has any
   fiber::StackSlabCache stacks_;          // used in workers
   SystemData coverage_;                   // likewise
   // The digests of the passed runs with the highest seeds. They do not depend
   // on the order in which runs end.
-  std::map<RunName, std::uint64_t> passed_;
+  std::map<RunKey, std::uint64_t> passed_run_digests_;
   // Failed runs of another build or scenario, which --force accepts.
-  std::set<RunName> outdated_;
+  std::set<RunKey> outdated_failed_runs_;
 };
 
 }  // namespace wringer::sim

@@ -18,7 +18,7 @@ bool IsMarkReachable(const SeedPlan& plan, Slice mark) {
   return absl::c_any_of(plan.scenarios(), [&](const PlannedScenario& s) {
     const System& system = SystemOf(s.scenario);
     return s.path == kSwarmPath ? system.HasKey("expect.marks")
-                                : system.CanReach(s.scenario, mark);
+                                : system.CanReachMark(s.scenario, mark);
   });
 }
 
@@ -47,27 +47,29 @@ std::size_t SweepOutcome::CountScenariosNotRun() const {
       }));
 }
 
-bool SweepOutcome::HasExcess() const {
-  return absl::c_any_of(
-      known, [](const KnownResult& one) { return one.excess.has_value(); });
+bool SweepOutcome::ExceedsKnownFailureRate() const {
+  return absl::c_any_of(known, [](const KnownFailureResult& one) {
+    return one.excess.has_value();
+  });
 }
 
 bool SweepOutcome::HasCoverageGap() const {
   return !without_effect.empty() || !marks_missed.empty() ||
-         absl::c_any_of(steps,
+         absl::c_any_of(missed_steps,
                         [](const auto& step) { return step.happened == 0; });
 }
 
 ExitCode SweepOutcome::exit_code() const {
   if (interrupted) return kInterrupted;
-  if (!unstable.empty()) return kNotDeterministic;
-  if (tally->failed > 0 || HasExcess()) return kFinding;
-  if (!lost.empty() || !missing.empty()) return kToolFailed;
+  if (!nondeterministic_runs.empty()) return kNotDeterministic;
+  if (tally->failed > 0 || ExceedsKnownFailureRate()) return kFinding;
+  if (!lost.empty() || !missing_parts.empty()) return kToolFailed;
   if (HasCoverageGap()) return kInconclusive;
   // A sweep with unfinished work is not a success.
   if (CountScenariosNotRun() > 0 || tally->inconclusive > 0)
     return kInconclusive;
-  if (!untested.empty() || !unreached.empty()) return kInconclusive;
+  if (!untested_scenarios.empty() || !unreached_mutants.empty())
+    return kInconclusive;
   if (unfinished) return kInconclusive;
   const auto tested = [this](Rule rule) {
     return tally->checks.contains(std::string(Info(rule).id));
@@ -85,7 +87,7 @@ std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally) {
   });
   for (const PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
-    if (planned.pinned || !planned.as_written.empty() ||
+    if (planned.pinned_seed || !planned.unfuzzed_path.empty() ||
         ran == tally.scenarios.end())
       continue;
     if (ran->second.inconclusive == ran->second.runs) continue;
@@ -102,13 +104,13 @@ std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally) {
   return missed;
 }
 
-std::vector<KnownResult> KnownResults(const SeedPlan& plan,
-                                      const Tally& tally) {
-  std::map<std::string, KnownResult> results;
+std::vector<KnownFailureResult> KnownFailureResults(const SeedPlan& plan,
+                                                    const Tally& tally) {
+  std::map<std::string, KnownFailureResult> results;
   for (const PlannedScenario& planned : plan.scenarios()) {
     const auto ran = tally.scenarios.find(planned.path);
     for (const KnownFailure& known : planned.known) {
-      KnownResult& result = results[known.path];
+      KnownFailureResult& result = results[known.path];
       result.failure = &known;
       if (ran == tally.scenarios.end()) continue;
       const auto counted = ran->second.known_by_file.find(known.path);
@@ -123,7 +125,7 @@ std::vector<KnownResult> KnownResults(const SeedPlan& plan,
         result.excess = {planned.path, matched, ran->second.runs};
     }
   }
-  std::vector<KnownResult> all;
+  std::vector<KnownFailureResult> all;
   for (auto& [path, result] : results) {
     for (const Signature& pattern : result.failure->spec.match) {
       // A rate limits what such a pattern can hide.
@@ -138,11 +140,12 @@ std::vector<KnownResult> KnownResults(const SeedPlan& plan,
 
 std::vector<std::string> UntestedScenarios(const SeedPlan& plan,
                                            const Tally& tally) {
-  std::vector<std::string> paths = tally.Untested();
+  std::vector<std::string> paths = tally.UntestedScenarios();
   // Generated runs make up for a run as written, unless it has limits to judge.
   std::erase_if(paths, [&plan](const std::string& path) {
     const PlannedScenario& planned = *plan.Find(path);
-    return !planned.as_written.empty() && !HasLimitsToJudge(planned.scenario);
+    return !planned.unfuzzed_path.empty() &&
+           !HasLimitsToJudge(planned.scenario);
   });
   return paths;
 }
@@ -153,11 +156,11 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
   for (const PlannedScenario& planned : plan.scenarios()) {
     // Generated runs cannot make up for a step that the limits depend on. Any
     // other single run with a missed step is inconclusive by itself.
-    const bool as_written = !planned.as_written.empty();
+    const bool as_written = !planned.unfuzzed_path.empty();
     if (planned.scenario.expect.violation)
       continue;  // it says more than a step
     if (as_written ? !HasLimitsToJudge(planned.scenario)
-                   : planned.pinned.has_value())
+                   : planned.pinned_seed.has_value())
       continue;
     const auto tallies = TalliesOf(planned.path, plan, tally);
     for (const FaultSpec& fault : planned.scenario.faults.timeline) {
@@ -169,7 +172,7 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
         step.runs += one->runs;
         const auto counted = one->steps.find(fault.id);
         if (counted == one->steps.end()) continue;
-        step.happened += counted->second.happened;
+        step.happened += counted->second.runs_happened;
         if (!counted->second.why_missed.empty())
           step.reason = counted->second.why_missed;
       }

@@ -29,20 +29,20 @@ struct StepCoverage {
 
 // A failure bucket, and its saved example.
 struct SweepFailure {
-  const Bucket* bucket = nullptr;
-  std::string name;       // "lost-ack-7f3a9c"
-  std::string headline;   // of the saved run, which may be shrunk
-  std::string directory;  // of the finding (sim/explain/finding.h)
-  std::string replay;     // the command that replays it
+  const FailureBucket* bucket = nullptr;
+  std::string name;            // "lost-ack-7f3a9c"
+  std::string headline;        // of the saved run, which may be shrunk
+  std::string directory;       // of the finding (sim/explain/finding.h)
+  std::string replay_command;  // the command that replays it
   // That of the saved run. Null if it was not repeated: then `directory` has
   // only the capsule.
   std::shared_ptr<const reports::RunReport> report{};
-  std::string keep{};  // the command that makes it known; may be empty
+  std::string keep_command{};  // the command that makes it known; may be empty
 };
 
 // The result for one file with a [known] table.
-struct KnownResult {
-  // More runs of a scenario match than KnownSpec::max_rate allows.
+struct KnownFailureResult {
+  // More runs of a scenario match than KnownFailuresSpec::max_rate allows.
   struct Excess {
     std::string scenario;
     std::uint64_t matched = 0;
@@ -74,46 +74,46 @@ struct SweepOutcome {
   const SeedPlan* plan = nullptr;
   const Tally* tally = nullptr;
   std::uint64_t resumed = 0;
-  std::uint64_t torn = 0;
-  // Runs without a record; see Campaign::lost.
+  std::uint64_t corrupt_lines = 0;
+  // Runs without a record; see Campaign::lost_runs.
   std::vector<PlannedRun> lost;
   // Parts of the campaign that did not finish their runs.
-  std::vector<Part> missing;
+  std::vector<Part> missing_parts;
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
-  bool generated = false;  // the runs are those of `fuzz`
+  bool is_fuzzing = false;  // the runs are those of `fuzz`
   // This process only collected results, and planned runs are missing. Always
   // false if the sweep began with --for or --runs.
   bool unfinished = false;
 
-  std::string command;  // repeats the sweep
-  std::string folder;   // results directory; empty: nothing was saved
+  std::string command;            // repeats the sweep
+  std::string results_directory;  // results directory; empty: nothing was saved
   SweepCpu cpu;
   std::vector<SweepFailure> failures;  // the most severe first
-  std::vector<KnownResult> known;
+  std::vector<KnownFailureResult> known;
   // Returns the command that repeats any run of the sweep; may be unset.
-  std::function<std::string(const RunName&)> replay_of;
+  std::function<std::string(const RunKey&)> replay_command_of;
   // Failure buckets and passing runs whose repetition had another digest.
-  std::vector<std::string> unstable;
-  std::string
-      divergence;  // lines that say where such runs differ; may be empty
+  std::vector<std::string> nondeterministic_runs;
+  // Lines that say where such runs differ; may be empty.
+  std::string divergence;
   std::vector<std::string> warnings;  // about the sweep itself
   // Kinds of fault that never had an effect; see kMinIdleFaults.
   std::vector<std::string> without_effect;
   // Marks expected by scenarios and never reached.
   std::vector<std::string> marks_missed;
-  std::vector<StepCoverage> steps;
+  std::vector<StepCoverage> missed_steps;
 
   // Scenarios in which every run tested nothing (Verdict::untested).
-  std::vector<std::string> untested;
+  std::vector<std::string> untested_scenarios;
   // Planted bugs that no run of their scenario executed: "PATH: name".
-  std::vector<std::string> unreached;
+  std::vector<std::string> unreached_mutants;
 
   // The number of planned scenarios that did not run at all.
   std::size_t CountScenariosNotRun() const;
   // True if a known failure is much more frequent than its file allows.
-  bool HasExcess() const;
+  bool ExceedsKnownFailureRate() const;
   // True if a kind of fault, a mark or a step counted in no run.
   bool HasCoverageGap() const;
   ExitCode exit_code() const;
@@ -129,7 +129,8 @@ inline constexpr std::uint64_t kMinIdleFaults = 20;
 // only inconclusive runs.
 std::vector<std::string> MarksMissed(const SeedPlan& plan, const Tally& tally);
 // One for each known file of the plan, sorted by path.
-std::vector<KnownResult> KnownResults(const SeedPlan& plan, const Tally& tally);
+std::vector<KnownFailureResult> KnownFailureResults(const SeedPlan& plan,
+                                                    const Tally& tally);
 
 // The scenarios in which every run tested nothing, if that matters.
 std::vector<std::string> UntestedScenarios(const SeedPlan& plan,

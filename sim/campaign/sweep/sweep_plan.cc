@@ -36,7 +36,7 @@ constexpr std::uint64_t kDefaultSeeds = 100;
 std::string IdentityWithFlags(const Scenario& scenario,
                               const SweepOptions& options) {
   std::string identity = IdentityOf(scenario);
-  if (!options.swarm.on) return identity;
+  if (!options.swarm.enabled) return identity;
   absl::StrAppend(&identity, " --swarm", SwarmFlagsText(options.swarm));
   for (const std::string& setting : options.settings) {
     absl::StrAppend(&identity, " --set ", setting);
@@ -69,7 +69,7 @@ class Planner {
       if (known == scenarios_.end()) {
         AddFile(entry, is_directory);
       } else if (!is_directory) {
-        known->pinned.reset();  // a named file runs with all seeds
+        known->pinned_seed.reset();  // a named file runs with all seeds
       }
     }
     return absl::OkStatus();
@@ -82,19 +82,20 @@ class Planner {
                                               options_.first_seed)))
       return;
     if (NeedsRunAsWritten(*base)) {
-      scenarios_.push_back({.path = path + " (as written)",
-                            .scenario = *base,
-                            .identity = IdentityOf(*base),
-                            .pinned = NeedsEverySeedAsWritten(*base)
-                                          ? std::nullopt
-                                          : std::optional(base->seed.value_or(
-                                                options_.first_seed)),
-                            .as_written = path});
+      scenarios_.push_back(
+          {.path = path + " (as written)",
+           .scenario = *base,
+           .identity = IdentityOf(*base),
+           .pinned_seed =
+               NeedsEverySeedAsWritten(*base)
+                   ? std::nullopt
+                   : std::optional(base->seed.value_or(options_.first_seed)),
+           .unfuzzed_path = path});
     }
     scenarios_.push_back({.path = path,
                           .scenario = *base,
                           .identity = IdentityWithFlags(*base, options_),
-                          .pinned = {},
+                          .pinned_seed = {},
                           .has_probes = HasProbes(*base)});
   }
 
@@ -116,7 +117,7 @@ class Planner {
       });
       // Its own run may show the other known failures of its scenarios, too.
       for (const PlannedScenario& owner : scenarios_) {
-        if (!absl::c_linear_search(kept.kept_for, owner.path)) continue;
+        if (!absl::c_linear_search(kept.parent_scenarios, owner.path)) continue;
         for (const KnownFailure& known : owner.known) AddKnown(known, &kept);
       }
       all.push_back(std::move(kept));
@@ -133,16 +134,16 @@ class Planner {
 
   void AddFile(const ScenarioEntry& entry, bool of_directory) {
     if (of_directory && entry.regression) {
-      const ParseResult loaded = Load(entry.path, {});
+      const ParseResult loaded = LoadScenarioFile(entry.path, {});
       if (loaded.ok() && IsKept(entry.path, *loaded.scenario)) {
-        Planned({entry.path, *loaded.scenario}).kept_for =
+        Planned({entry.path, *loaded.scenario}).parent_scenarios =
             ScenariosOf(entry.path, *loaded.scenario);
         return;
       }
     }
-    if (options_.swarm.on) return AddFuzzed(entry.path);
+    if (options_.swarm.enabled) return AddFuzzed(entry.path);
     const std::optional<Scenario> scenario =
-        Take(Load(entry.path, options_.settings));
+        Take(LoadScenarioFile(entry.path, options_.settings));
     if (!scenario) return;
     scenarios_.push_back({entry.path, *scenario,
                           IdentityWithFlags(*scenario, options_),
@@ -172,7 +173,7 @@ class Planner {
   }
 
   void Link(const KeptFailure& kept, PlannedScenario* owner) {
-    std::vector<std::string>& owners = Planned(kept).kept_for;
+    std::vector<std::string>& owners = Planned(kept).parent_scenarios;
     if (!absl::c_linear_search(owners, owner->file()))
       owners.push_back(owner->file());
     if (kept.scenario.known) AddKnown({kept.path, *kept.scenario.known}, owner);
@@ -186,7 +187,7 @@ class Planner {
 
 std::optional<std::uint64_t> LastSeed(const SweepOptions& options) {
   if (options.last_seed) return options.last_seed;
-  if (options.real_ns || options.runs) return std::nullopt;
+  if (options.time_budget_ns || options.runs) return std::nullopt;
   return options.first_seed + kDefaultSeeds - 1;
 }
 
@@ -205,7 +206,8 @@ void ReadBudget(const Json& json, SweepOptions* options) {
     options->runs = runs;
   }
   value = json.Find("for_ns");
-  if (value != nullptr && value->GetInt(&real_ns)) options->real_ns = real_ns;
+  if (value != nullptr && value->GetInt(&real_ns))
+    options->time_budget_ns = real_ns;
 }
 
 // A limit on the command line takes precedence over the stored one.
@@ -213,8 +215,8 @@ void ReadLimits(const Json& json, SweepOptions* options) {
   std::int64_t run_ns = 0;
   std::uint64_t bytes = 0;
   const Json* value = json.Find("run_limit_ns");
-  if (!options->run_ns && value != nullptr && value->GetInt(&run_ns)) {
-    options->run_ns = run_ns;
+  if (!options->run_limit_ns && value != nullptr && value->GetInt(&run_ns)) {
+    options->run_limit_ns = run_ns;
   }
   value = json.Find("worker_bytes");
   if (!options->worker_bytes && value != nullptr && value->GetUint(&bytes)) {
@@ -246,7 +248,7 @@ std::optional<SeedPlan> PlanSweep(
     *error = {std::string(added.message()), std::string(kMissingScenarioHelp)};
     return std::nullopt;
   }
-  if (options.swarm.on && options.scenarios.empty())
+  if (options.swarm.enabled && options.scenarios.empty())
     planner.AddFuzzed(kSwarmPath);
   std::vector<PlannedScenario> scenarios = planner.Finish();
   if (settings::HasErrors(*diagnostics)) return std::nullopt;
@@ -268,11 +270,11 @@ std::string InvocationJson(const SweepOptions& options, const SeedPlan& plan) {
   const auto last = LastSeed(options);
   if (last) json.Field("last_seed", SeedText(*last));
   if (options.runs) json.Field("runs", *options.runs);
-  if (options.real_ns) json.Field("for_ns", *options.real_ns);
-  if (options.run_ns) json.Field("run_limit_ns", *options.run_ns);
+  if (options.time_budget_ns) json.Field("for_ns", *options.time_budget_ns);
+  if (options.run_limit_ns) json.Field("run_limit_ns", *options.run_limit_ns);
   if (options.worker_bytes) json.Field("worker_bytes", *options.worker_bytes);
-  json.Field("swarm", options.swarm.on);
-  json.Field("beyond", options.swarm.beyond);
+  json.Field("swarm", options.swarm.enabled);
+  json.Field("beyond", options.swarm.beyond_fault_tolerance);
   json.Field("feature", options.swarm.feature);
   if (options.reruns) json.Field("reruns", *options.reruns);
   const auto absolute = [](const std::string& path) {
@@ -282,7 +284,7 @@ std::string InvocationJson(const SweepOptions& options, const SeedPlan& plan) {
   json.Field("html", absolute(options.html));
   json.Key("scenarios").Object();
   for (const PlannedScenario& s : plan.scenarios()) {
-    if (s.as_written.empty()) json.Field(s.path, s.identity);
+    if (s.unfuzzed_path.empty()) json.Field(s.path, s.identity);
   }
   json.End().End();
   return out + "\n";
@@ -305,7 +307,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options,
   std::uint64_t last = 0;
   if (ParseStoredSeed(json->Find("last_seed"), &last))
     options->last_seed = last;
-  if (!options->runs && !options->real_ns) ReadBudget(*json, options);
+  if (!options->runs && !options->time_budget_ns) ReadBudget(*json, options);
   options->began_with_budget = json->Find("runs") || json->Find("for_ns");
   ReadLimits(*json, options);
   // Resuming scans the directories again and would silently skip a deleted
@@ -323,8 +325,8 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options,
     const Json* value = json->Find(name);
     return value != nullptr && value->boolean;
   };
-  options->swarm.on = flag("swarm");
-  options->swarm.beyond = flag("beyond");
+  options->swarm.enabled = flag("swarm");
+  options->swarm.beyond_fault_tolerance = flag("beyond");
   const auto fill = [&](const char* name, std::string* option) {
     const Json* value = json->Find(name);
     if (value != nullptr && option->empty()) *option = value->text;
@@ -350,7 +352,7 @@ absl::Status ReadInvocation(const std::string& path, SweepOptions* options,
 }
 
 absl::StatusOr<std::uint64_t> SeedOfCommit() {
-  const std::string commit = FirstLineOf({"git", "rev-parse", "HEAD"});
+  const std::string commit = FirstOutputLineOf({"git", "rev-parse", "HEAD"});
   if (commit.empty()) {
     return absl::FailedPreconditionError(
         "--seeds commit requires a git checkout with a commit; elsewhere, "

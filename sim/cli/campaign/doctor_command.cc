@@ -19,7 +19,7 @@ constexpr std::size_t kCheckWidth = 18;
 
 Slice HealthName(sim::Health health) {
   switch (health) {
-    case sim::Health::kFact:
+    case sim::Health::kInfo:
       return "fact";
     case sim::Health::kGood:
       return "good";
@@ -31,25 +31,25 @@ Slice HealthName(sim::Health health) {
   return "bad";
 }
 
-std::string Sign(sim::Health health, const reports::Style& style) {
+std::string HealthSymbol(sim::Health health, const reports::Style& style) {
   using reports::Color;
   switch (health) {
-    case sim::Health::kFact:
+    case sim::Health::kInfo:
       return " ";
     case sim::Health::kGood:
-      return style.Colorize(Color::kGood, style.Sign("\u2713", "+"));
+      return style.Colorize(Color::kGood, style.UnicodeOrAscii("\u2713", "+"));
     case sim::Health::kUnknown:
       return style.Colorize(Color::kWarn, "!");
     case sim::Health::kBad:
       break;
   }
-  return style.Colorize(Color::kBad, style.Sign("\u2717", "x"));
+  return style.Colorize(Color::kBad, style.UnicodeOrAscii("\u2717", "x"));
 }
 
 // Only scenarios with `system = "programs"` need this, so it cannot fail the
 // examination.
 sim::Diagnosis CheckGuests() {
-  const absl::Status allowed = sim::guest::CheckMachine();
+  const absl::Status allowed = sim::guest::CheckHostCanRunGuests();
   return {.health = allowed.ok() ? sim::Health::kGood : sim::Health::kUnknown,
           .name = "programs as nodes",
           .text = allowed.ok()
@@ -71,9 +71,9 @@ class DoctorReport {
       code_ = found.code;
     const bool shown = !common_.quiet || found.health == sim::Health::kBad;
     if (!common_.json && shown) {
-      Out(absl::StrCat("  ", Sign(found.health, style_), " ",
-                       reports::PadRight(found.name, kCheckWidth), " ",
-                       found.text, "\n"));
+      PrintStdout(absl::StrCat("  ", HealthSymbol(found.health, style_), " ",
+                               reports::PadRight(found.name, kCheckWidth), " ",
+                               found.text, "\n"));
     }
     all_.push_back(std::move(found));
   }
@@ -83,11 +83,12 @@ class DoctorReport {
 
   int PrintSummary() const {
     if (common_.json) {
-      Out(Json() + "\n");
+      PrintStdout(Json() + "\n");
     } else if (code_ == sim::kHeld) {
-      Out(style_.Colorize(reports::Color::kGood, "PASS") + "\n");
+      PrintStdout(style_.Colorize(reports::Color::kGood, "PASS") + "\n");
     } else {
-      Out(style_.Colorize(reports::Color::kBad, "FAIL") +
+      PrintStdout(
+          style_.Colorize(reports::Color::kBad, "FAIL") +
           "   do not trust this build's verdicts until this is fixed\n");
     }
     return code_;
@@ -118,12 +119,12 @@ class DoctorReport {
 }  // namespace
 
 int Doctor(const CommonOptions& common) {
-  if (!common.json) Out(sim::BuildLine() + "\n");
+  if (!common.json) PrintStdout(sim::BuildLine() + "\n");
   DoctorReport examination(common);
   examination.Add(sim::BuildFacts());
   examination.Add(sim::MachineFacts());
   examination.Begin("repeating a run");
-  examination.Add(sim::CheckRepeat());
+  examination.Add(sim::CheckDeterminism());
   examination.Begin("stored digests");
   examination.Add(sim::CheckStoredDigests());
   examination.Begin("every kind of fault, active and disabled");

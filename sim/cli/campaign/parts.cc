@@ -34,8 +34,8 @@ std::string CommandOf(const sim::PartFlags& flags,
                       const PartitionedCampaign& divided,
                       const std::string& number, int workers) {
   return absl::StrCat(ShellQuoted(sim::ExecutablePath()), " ",
-                      QuotedWords(divided.words), " --quiet -j ", workers,
-                      " --part ", number, "/", flags.parts);
+                      QuotedWords(divided.part_arguments), " --quiet -j ",
+                      workers, " --part ", number, "/", flags.parts);
 }
 
 // The last lines of the part's log. If that log is missing or empty, uses the
@@ -114,7 +114,7 @@ std::optional<sim::Part> PartOf(const sim::PartFlags& flags) {
 absl::StatusOr<sim::ResultsDir> OpenResults(const std::string& path,
                                             const sim::PartFlags& flags) {
   const std::optional<sim::Part> part = PartOf(flags);
-  return part ? sim::ResultsDir::Join(path, *part)
+  return part ? sim::ResultsDir::OpenForPart(path, *part)
               : sim::ResultsDir::Open(path);
 }
 
@@ -125,25 +125,26 @@ int RunOnePart(const CommonOptions& common, const sim::PartFlags& flags,
       campaign->Run(on_record, [] { return interrupted == 0; });
   if (!ran.ok()) return PrintToolError(ran);
   if (interrupted != 0) return sim::kInterrupted;
-  if (!campaign->lost().empty()) {
+  if (!campaign->lost_runs().empty()) {
     return PrintToolError(absl::UnavailableError(absl::StrCat(
-        sim::Plural(campaign->lost().size(), "run"),
+        sim::Plural(campaign->lost_runs().size(), "run"),
         " lost: the worker was killed externally twice (out of memory?)")));
   }
-  const absl::Status ended = campaign->EndPart();
+  const absl::Status ended = campaign->MarkPartComplete();
   if (!ended.ok()) return PrintToolError(ended);
-  if (!common.quiet) Out(absl::StrCat("part ", flags.part, " is complete\n"));
+  if (!common.quiet)
+    PrintStdout(absl::StrCat("part ", flags.part, " is complete\n"));
   return sim::kHeld;
 }
 
 absl::StatusOr<std::vector<sim::Part>> RunParts(
     const sim::PartFlags& flags, const PartitionedCampaign& divided,
     const sim::Campaign::OnRecord& on_record,
-    const sim::PartRunner::OnParts& tick) {
+    const sim::PartRunner::ProgressCallback& tick) {
   sim::PartRunnerOptions options{
-      .starter = flags.runner == "slurm"      ? sim::PartLauncher::kSlurm
-                 : flags.runner == "parallel" ? sim::PartLauncher::kParallel
-                                              : sim::PartLauncher::kLocal,
+      .launcher = flags.runner == "slurm"      ? sim::PartLauncher::kSlurm
+                  : flags.runner == "parallel" ? sim::PartLauncher::kParallel
+                                               : sim::PartLauncher::kLocal,
       .parts = flags.parts,
       .hosts = flags.hosts,
       .workers = divided.workers,
@@ -153,10 +154,10 @@ absl::StatusOr<std::vector<sim::Part>> RunParts(
   sim::PartRunner runner(std::move(options), divided.campaign, divided.results);
   WR_RETURN_IF_ERROR(
       runner.Run(on_record, tick, [] { return interrupted == 0; }));
-  std::vector<sim::Part> missing = runner.Missing();
-  if (missing.empty()) divided.campaign->FindLost();
+  std::vector<sim::Part> missing = runner.UnfinishedParts();
+  if (missing.empty()) divided.campaign->FindLostRuns();
   for (const sim::Part& part : FinishedParts(*divided.results)) {
-    divided.campaign->FindLostOf(part);
+    divided.campaign->FindLostRunsOf(part);
   }
   return missing;
 }
@@ -184,7 +185,7 @@ std::vector<sim::Part> UnfinishedParts(const sim::ResultsDir& results) {
     missing.clear();
     for (sim::Part part{1, count}; part.number <= count; ++part.number) {
       std::error_code error;
-      if (!std::filesystem::exists(results.EndPath(part), error)) {
+      if (!std::filesystem::exists(results.CompletionMarkerPath(part), error)) {
         missing.push_back(part);
       }
     }
@@ -202,12 +203,12 @@ void PrintMissingParts(const std::vector<sim::Part>& missing,
     numbers.push_back(absl::StrCat(part.number));
     if (numbers.size() > kMaxMissingPartsShown) continue;
     absl::StrAppend(&help, "\n    ", sim::ProgramName(), " ",
-                    QuotedWords(divided.words), " --part ", part.number, "/",
-                    part.count);
+                    QuotedWords(divided.part_arguments), " --part ",
+                    part.number, "/", part.count);
   }
   if (numbers.size() > kMaxMissingPartsShown)
     absl::StrAppend(&help, "\n    ...");
-  absl::StrAppend(&help, "\n    ", divided.collect);
+  absl::StrAppend(&help, "\n    ", divided.collect_command);
   PrintError(absl::StrCat(missing.size(), " of ", missing[0].count,
                           missing.size() == 1 ? " parts has" : " parts have",
                           " not finished: ", absl::StrJoin(numbers, ", "),

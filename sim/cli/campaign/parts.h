@@ -43,9 +43,9 @@ struct PartitionedCampaign {
   sim::Campaign* campaign = nullptr;  // Resume must have been called
   const sim::ResultsDir* results = nullptr;
   // Arguments with which `wringer` makes the runs of a part, without --part.
-  std::vector<std::string> words;
-  std::string collect;  // the command that collects the results again
-  int workers = 0;      // -j; 0 means the default
+  std::vector<std::string> part_arguments;
+  std::string collect_command;  // the command that collects the results again
+  int workers = 0;              // -j; 0 means the default
 };
 
 // Starts all parts and collects their records until all have ended or the user
@@ -54,7 +54,7 @@ struct PartitionedCampaign {
 absl::StatusOr<std::vector<sim::Part>> RunParts(
     const sim::PartFlags& flags, const PartitionedCampaign& divided,
     const sim::Campaign::OnRecord& on_record,
-    const sim::PartRunner::OnParts& tick);
+    const sim::PartRunner::ProgressCallback& tick);
 
 // For parts that another scheduler started: returns those that have not ended.
 // The names of the record files tell the number of parts.

@@ -74,10 +74,11 @@ class SweepCommand {
       return RunOnePart(common_, options_.parts, campaign_, learn);
     }
     HeaderLine();
-    SweepProgress screen(common_, &campaign_->tally(), campaign_->resumed(),
-                         TotalRuns(), options_.real_ns);
+    SweepProgress screen(common_, &campaign_->tally(),
+                         campaign_->resumed_runs(), TotalRuns(),
+                         options_.time_budget_ns);
     const auto on_record = [&](const sim::RunRecord& record, bool new_bucket) {
-      if (options_.jsonl) Out(sim::EncodeRecord(record) + "\n");
+      if (options_.jsonl) PrintStdout(sim::EncodeRecord(record) + "\n");
       screen.OnRecord(record, new_bucket);
       sweep_->OnRecord(record);
     };
@@ -97,14 +98,14 @@ class SweepCommand {
  private:
   bool OnlyCollects() const {
     return options_.parts.parts == 0 &&
-           (options_.real_ns == 0 || options_.runs == 0u);
+           (options_.time_budget_ns == 0 || options_.runs == 0u);
   }
 
   // For a process that only collects: finds the runs that should have a record.
   void FindGaps() {
     missing_ = UnfinishedParts(*results_);
     const std::vector<sim::Part> ended = FinishedParts(*results_);
-    for (const sim::Part& part : ended) campaign_->FindLostOf(part);
+    for (const sim::Part& part : ended) campaign_->FindLostRunsOf(part);
     unfinished_ =
         ended.empty() && !options_.began_with_budget && HasMissingRuns();
   }
@@ -120,7 +121,7 @@ class SweepCommand {
         .Field("format", "wringer-sweep-prepared-1")
         .Field("results", results_->path())
         .End();
-    Out((common_.json ? json : results_->path()) + "\n");
+    PrintStdout((common_.json ? json : results_->path()) + "\n");
     return sim::kHeld;
   }
 
@@ -129,42 +130,43 @@ class SweepCommand {
     divided.campaign = campaign_;
     divided.results = &*results_;
     divided.workers = options_.workers;
-    divided.words = {"sweep", "--resume", results_->path()};
-    divided.collect = ResumeLine();
+    divided.part_arguments = {"sweep", "--resume", results_->path()};
+    divided.collect_command = ResumeLine();
     const auto add = [&](const char* flag, const std::string& value) {
-      divided.words.insert(divided.words.end(), {flag, value});
+      divided.part_arguments.insert(divided.part_arguments.end(),
+                                    {flag, value});
     };
     if (options_.worker_bytes) {
       add("--worker-memory", absl::StrCat(*options_.worker_bytes, "B"));
     }
-    if (options_.run_ns)
-      add("--run-limit", absl::StrCat(*options_.run_ns, "ns"));
-    if (options_.force) divided.words.push_back("--force");
+    if (options_.run_limit_ns)
+      add("--run-limit", absl::StrCat(*options_.run_limit_ns, "ns"));
+    if (options_.force) divided.part_arguments.push_back("--force");
     // If this process only collects, a missing part uses the stored budget.
     if (OnlyCollects()) {
-      divided.collect += " --for 0s";
+      divided.collect_command += " --for 0s";
       return divided;
     }
-    if (options_.real_ns) {
+    if (options_.time_budget_ns) {
       // Local parts run one after another, so they share the time.
       const sim::PartFlags& flags = options_.parts;
       const bool local = flags.runner.empty() || flags.runner == "local";
       const auto turns =
           local && flags.parts > 0 ? std::int64_t(flags.parts) : 1;
-      add("--for", absl::StrCat(*options_.real_ns / turns, "ns"));
-      absl::StrAppend(&divided.collect, " --for 0s");
+      add("--for", absl::StrCat(*options_.time_budget_ns / turns, "ns"));
+      absl::StrAppend(&divided.collect_command, " --for 0s");
     }
     if (options_.runs) {
       add("--runs", absl::StrCat(*options_.runs));
-      absl::StrAppend(&divided.collect, " --runs ", *options_.runs);
+      absl::StrAppend(&divided.collect_command, " --runs ", *options_.runs);
     }
     return divided;
   }
 
   std::string ResumeLine() const {
     return absl::StrCat(sim::ProgramName(),
-                        options_.swarm.on ? " fuzz" : " sweep", " --resume ",
-                        ShellQuoted(results_->path()));
+                        options_.swarm.enabled ? " fuzz" : " sweep",
+                        " --resume ", ShellQuoted(results_->path()));
   }
 
   absl::Status RunAllParts(const sim::Campaign::OnRecord& on_record,
@@ -217,13 +219,14 @@ class SweepCommand {
 
   int MakeResults() {
     absl::StatusOr<sim::ResultsDir> results = sim::ResultsDir::Create(
-        common_.out, absl::StrCat("sweep-", sim::Build().commit));
+        common_.output_directory,
+        absl::StrCat("sweep-", sim::GetBuildInfo().commit));
     if (!results.ok()) return PrintToolError(results.status());
     results_.emplace(std::move(*results));
     const absl::Status written = sim::WriteFile(
         results_->File("invocation.json"), InvocationJson(options_, *plan_));
     if (!written.ok()) return PrintToolError(written);
-    sim::PruneResults(common_.out, "sweep", sim::kKeptCampaigns);
+    sim::PruneResults(common_.output_directory, "sweep", sim::kKeptCampaigns);
     return sim::kHeld;
   }
 
@@ -239,7 +242,7 @@ class SweepCommand {
     std::size_t kept = 0;
     for (const sim::PlannedScenario& planned : plan_->scenarios()) {
       kept += planned.is_kept();
-      if (planned.as_written.empty() && !planned.is_kept())
+      if (planned.unfuzzed_path.empty() && !planned.is_kept())
         files.push_back(&planned);
     }
     const std::uint64_t parts = options_.parts.parts;
@@ -255,19 +258,19 @@ class SweepCommand {
     const auto with_random = absl::c_count_if(files, [](const auto* file) {
       return file->scenario.faults.random.has_value();
     });
-    if (options_.swarm.on && files.size() == 1) {
+    if (options_.swarm.enabled && files.size() == 1) {
       absl::StrAppend(&text, "  ", sim::FuzzedText(files[0]->scenario), "\n");
-    } else if (options_.swarm.on && with_random > 0) {
+    } else if (options_.swarm.enabled && with_random > 0) {
       absl::StrAppend(&text, "  no faults are added to the ",
                       Pluralize(std::size_t(with_random), "scenario"),
                       " with [faults.random]\n");
     }
-    if (campaign_->resumed() > 0) {
+    if (campaign_->resumed_runs() > 0) {
       absl::StrAppend(&text, "  resuming after ",
-                      sim::Plural(campaign_->resumed(), "completed run"),
+                      sim::Plural(campaign_->resumed_runs(), "completed run"),
                       " in ", results_->path(), "\n");
     }
-    Out(text);
+    PrintStdout(text);
   }
 
   int Conclude(std::int64_t real_ns) {
@@ -277,7 +280,7 @@ class SweepCommand {
       return FailureReference(common_, name, directory);
     };
     const auto tick = [&status](const std::string& name, std::uint64_t reruns) {
-      if (status.Due())
+      if (status.IsRedrawDue())
         status.Show(absl::StrCat(
             "  ", name.empty() ? "testing determinism" : "examining " + name,
             ": ", sim::Plural(reruns, "rerun")));
@@ -288,16 +291,18 @@ class SweepCommand {
     status.Clear();
     if (!outcome.ok()) return PrintToolError(outcome.status());
     if (common_.json) {
-      Out(SweepJson(*outcome) + "\n");
+      PrintStdout(SweepJson(*outcome) + "\n");
     } else if (!options_.jsonl) {
-      Out(SweepText(*outcome, StyleFor(common_, 1), common_.verbose > 0));
+      PrintStdout(
+          SweepText(*outcome, StyleFor(common_, 1), common_.verbose > 0));
       if (outcome->interrupted)
-        Out(absl::StrCat("  ", ResumeLine(), PartFlagsText(options_.parts),
-                         "\n"));
+        PrintStdout(absl::StrCat("  ", ResumeLine(),
+                                 PartFlagsText(options_.parts), "\n"));
     }
     if (options_.github) {
       // GitHub reads annotations from both streams. JSON needs stdout alone.
-      (common_.json || options_.jsonl ? Err : Out)(SweepAnnotations(*outcome));
+      (common_.json || options_.jsonl ? PrintStderr : PrintStdout)(
+          SweepAnnotations(*outcome));
     }
     return outcome->exit_code();
   }

@@ -27,11 +27,11 @@ SweepProgress::SweepProgress(const CommonOptions& common,
                              std::optional<std::uint64_t> runs,
                              std::optional<std::int64_t> real_ns)
     : tally_(*tally),
-      resumed_(resumed),
-      runs_(runs),
+      resumed_runs_(resumed),
+      planned_runs_(runs),
       budget_ns_(real_ns),
       style_(StyleFor(common, STDERR_FILENO)),
-      simulated_before_ns_(tally->simulated_ns),
+      initial_simulated_ns_(tally->simulated_ns),
       status_(common, StatusLine::kEveryHalfMinute),
       discovery_count_(DiscoveryCount(*tally)) {}
 
@@ -42,17 +42,17 @@ std::string SweepProgress::Progress() const {
                         "   ", sim::CountText(tally_.runs), " runs");
   }
   const std::string of =
-      runs_ ? absl::StrCat(" of ", sim::CountText(*runs_)) : "";
+      planned_runs_ ? absl::StrCat(" of ", sim::CountText(*planned_runs_)) : "";
   return absl::StrCat(ClockText(real_ns()), "   ", sim::CountText(tally_.runs),
                       of, " runs");
 }
 
 std::string SweepProgress::Line() const {
   const std::int64_t real = std::max<std::int64_t>(1, real_ns());
-  const std::int64_t simulated = tally_.simulated_ns - simulated_before_ns_;
+  const std::int64_t simulated = tally_.simulated_ns - initial_simulated_ns_;
   std::string line = absl::StrCat(
-      " ", Progress(), "   ", PerSecond(tally_.runs - resumed_, real), "/s   ",
-      sim::CountText(static_cast<std::uint64_t>(simulated / real)),
+      " ", Progress(), "   ", PerSecond(tally_.runs - resumed_runs_, real),
+      "/s   ", sim::CountText(static_cast<std::uint64_t>(simulated / real)),
       "x real time");
   absl::StrAppend(&line, "   nothing new for ",
                   ClockText(real - last_discovery_ns_));
@@ -66,7 +66,7 @@ std::string SweepProgress::Line() const {
 }
 
 void SweepProgress::Tick() {
-  if (status_.Due()) status_.Show(Line());
+  if (status_.IsRedrawDue()) status_.Show(Line());
 }
 
 void SweepProgress::OnRecord(const sim::RunRecord& record, bool new_bucket) {
@@ -77,11 +77,13 @@ void SweepProgress::OnRecord(const sim::RunRecord& record, bool new_bucket) {
   }
   if (!new_bucket) return;
   Clear();
-  Err(absl::StrCat(
-      "  ", style_.Colorize(reports::Color::kBad, style_.Sign("\u2717", "x")),
-      " ", ClockText(real_ns()), "  found ", sim::FailureName(record.signature),
-      " with seed ", sim::SeedText(record.seed), " of ", record.scenario,
-      "\n"));
+  PrintStderr(
+      absl::StrCat("  ",
+                   style_.Colorize(reports::Color::kBad,
+                                   style_.UnicodeOrAscii("\u2717", "x")),
+                   " ", ClockText(real_ns()), "  found ",
+                   sim::FailureName(record.signature), " with seed ",
+                   sim::SeedText(record.seed), " of ", record.scenario, "\n"));
 }
 
 }  // namespace wringer::cli

@@ -37,14 +37,14 @@ class SweepProgress {
   std::string Progress() const;
 
   const sim::Tally& tally_;
-  const std::uint64_t resumed_;
-  const std::optional<std::uint64_t> runs_;
+  const std::uint64_t resumed_runs_;
+  const std::optional<std::uint64_t> planned_runs_;
   const std::optional<std::int64_t> budget_ns_;
   const reports::Style style_;
-  const std::int64_t simulated_before_ns_;
+  const std::int64_t initial_simulated_ns_;
   StatusLine status_;
-  std::int64_t last_discovery_ns_ =
-      0;  // when a probe, site, function or failure was last new
+  // When a probe, site, function or failure was last new.
+  std::int64_t last_discovery_ns_ = 0;
   std::size_t discovery_count_ = 0;
   std::string note_;
 };

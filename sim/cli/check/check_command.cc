@@ -63,7 +63,7 @@ std::string VerdictLineText(CheckStatus overall,
   if (overall != CheckStatus::kViolated) return "PASS\n";
   for (const CheckResult& result : results) {
     if (result.status != CheckStatus::kViolated || !result.guaranteed) continue;
-    return absl::StrCat("FAIL   ", reports::CheckLabelsOf(result).violated,
+    return absl::StrCat("FAIL   ", reports::CheckLabelsOf(result).violated_text,
                         "\n");
   }
   return "FAIL\n";
@@ -97,10 +97,10 @@ std::string FindingKindsText(const CheckResult& result,
   std::string text = "\nFound\n";
   for (const reports::Finding& finding : result.findings) {
     const std::string lines = reports::LinesText(finding);
-    const std::string row =
-        absl::StrCat(finding.kind, finding.title.empty() ? "" : ": ",
-                     finding.title, "; cases: ", reports::CasesText(finding),
-                     lines.empty() ? "" : "; see ", lines);
+    const std::string row = absl::StrCat(
+        finding.kind, finding.title.empty() ? "" : ": ", finding.title,
+        "; cases: ", reports::CaseCountText(finding),
+        lines.empty() ? "" : "; see ", lines);
     Slice indent = "  ";
     for (const std::string& line :
          reports::WrapLines(row, style.Columns() - 6)) {
@@ -157,7 +157,7 @@ int PrintJson(CheckStatus overall, Write write) {
       .Key("checks");
   write(&json);
   json.End();
-  Out(out + "\n");
+  PrintStdout(out + "\n");
   return ExitCodeOfCheck(overall);
 }
 
@@ -184,16 +184,17 @@ int PrintNativeResults(const CommonOptions& common,
     });
   }
   const reports::Style style = StyleFor(common, 1);
-  Out(LinesOf(results,
-              history.call_count() + history.message_log().messages.size(),
-              style));
+  PrintStdout(LinesOf(
+      results, history.call_count() + history.message_log().messages.size(),
+      style));
   if (const auto* finding = reports::FirstFinding(results)) {
-    Out("\n" + reports::StoryText(history, *finding, style));
-    Out("\n" + reports::TimelineText(history, *finding, style));
-    Out(reports::SectionsText(
-        reports::SequenceOf(history, finding, std::nullopt).sections, style));
+    PrintStdout("\n" + reports::StoryText(history, *finding, style));
+    PrintStdout("\n" + reports::TimelineText(history, *finding, style));
+    PrintStdout(reports::SectionsText(
+        reports::BuildMessageSequence(history, finding, std::nullopt).sections,
+        style));
   }
-  Out(VerdictLineText(overall, results));
+  PrintStdout(VerdictLineText(overall, results));
   return ExitCodeOfCheck(overall);
 }
 
@@ -246,10 +247,10 @@ int CheckNativeFile(const CommonOptions& common, const CheckOptionsCli& options,
 }
 
 // Prints the results and the first finding; with -v, all findings.
-int PrintForeign(const CommonOptions& common,
-                 const reports::ForeignHistory& history,
-                 const std::vector<CheckResult>& results,
-                 std::size_t operations) {
+int PrintForeignResults(const CommonOptions& common,
+                        const reports::ForeignHistory& history,
+                        const std::vector<CheckResult>& results,
+                        std::size_t operations) {
   const CheckStatus overall = reports::OverallStatus(results);
   if (common.json) {
     return PrintJson(overall, [&](reports::JsonWriter* json) {
@@ -257,28 +258,29 @@ int PrintForeign(const CommonOptions& common,
     });
   }
   const reports::Style style = StyleFor(common, 1);
-  Out(LinesOf(results, operations, style));
-  Out(NotesOf(results));
+  PrintStdout(LinesOf(results, operations, style));
+  PrintStdout(NotesOf(results));
   const std::vector<reports::Finding>& findings = results[0].findings;
-  Out(FindingKindsText(results[0], style));
+  PrintStdout(FindingKindsText(results[0], style));
   for (const reports::Finding& finding : findings) {
-    Out("\n" + reports::ForeignStoryText(history, finding, style));
+    PrintStdout("\n" + reports::ForeignStoryText(history, finding, style));
     const std::string lanes =
         reports::ForeignTimelineText(history, finding, style);
-    if (!lanes.empty()) Out("\n" + lanes);
+    if (!lanes.empty()) PrintStdout("\n" + lanes);
     if (common.verbose > 0 || findings.size() == 1) continue;
-    Out(absl::StrCat("\nUse -v or --html to see ",
-                     reports::CountOf(findings.size() - 1, "more example"),
-                     ".\n"));
+    PrintStdout(absl::StrCat(
+        "\nUse -v or --html to see ",
+        reports::PluralizedCount(findings.size() - 1, "more example"), ".\n"));
     break;
   }
-  Out(VerdictLineText(overall, results));
+  PrintStdout(VerdictLineText(overall, results));
   return ExitCodeOfCheck(overall);
 }
 
-int ShowForeign(const CommonOptions& common, const CheckOptionsCli& options,
-                const reports::ForeignHistory& history,
-                const CheckResult& result, std::size_t operations) {
+int ReportForeignResult(const CommonOptions& common,
+                        const CheckOptionsCli& options,
+                        const reports::ForeignHistory& history,
+                        const CheckResult& result, std::size_t operations) {
   const auto operations_of = [&](const reports::Finding& finding) {
     std::string html = reports::OrderFigure(history, finding);
     for (const std::string& fault : reports::ForeignFaults(history, finding)) {
@@ -287,8 +289,8 @@ int ShowForeign(const CommonOptions& common, const CheckOptionsCli& options,
     return html;
   };
   return WritePageIfRequested(
-      PrintForeign(common, history, {result}, operations), options, history,
-      {result}, operations_of);
+      PrintForeignResults(common, history, {result}, operations), options,
+      history, {result}, operations_of);
 }
 
 int CheckTxnFile(const CommonOptions& common, const CheckOptionsCli& options,
@@ -310,8 +312,8 @@ int CheckTxnFile(const CommonOptions& common, const CheckOptionsCli& options,
         absl::StrCat("check that the file is a ", model, " history in ", format,
                      " format"));
   }
-  return ShowForeign(common, options, reports::ForeignHistory(), *result,
-                     result->coverage);
+  return ReportForeignResult(common, options, reports::ForeignHistory(),
+                             *result, result->coverage);
 }
 
 // Adds a note if the history is accepted only because a read of nil may stand
@@ -369,7 +371,7 @@ int CheckImportedHistory(const CommonOptions& common,
   if (HasUnusedOption(options, subject, used)) return sim::kUsage;
   const reports::ImportOptions import{
       .model = model,
-      .initial = options.initial,
+      .initial_value = options.initial,
       .nil_read_is_absent = options.nil_reads == "absent",
       .order = EventOrderOf(options)};
   const auto history = reports::ImportForeign(format, text, import);
@@ -384,15 +386,17 @@ int CheckImportedHistory(const CommonOptions& common,
   reports::SearchBudget budget;
   if (options.budget > 0) budget.steps = options.budget;
   CheckResult result = reports::CheckImportedHistory(*history, budget);
-  // All reads of a multi-register history are inside transactions. `left_out`
-  // does not count nil reads there, so assume that there are some.
-  const bool nil_reads =
-      history->left_out.nil_reads > 0 || model == ForeignModel::kMultiRegister;
+  // All reads of a multi-register history are inside transactions.
+  // `skipped_ops` does not count nil reads there, so assume that there are
+  // some.
+  const bool nil_reads = history->skipped_ops.nil_reads > 0 ||
+                         model == ForeignModel::kMultiRegister;
   if (nil_reads && options.nil_reads.empty() && result.findings.empty() &&
-      history->real_time != reports::RealTimeSource::kUnknown) {
+      history->real_time_source != reports::RealTimeSource::kUnknown) {
     HintAtNilReads(format, text, import, &result);
   }
-  return ShowForeign(common, options, *history, result, history->ops.size());
+  return ReportForeignResult(common, options, *history, result,
+                             history->ops.size());
 }
 
 // Reads the history from `path`, or from standard input if `path` is "-".

@@ -60,7 +60,7 @@ std::vector<reports::Constraint> DefaultConstraints(
   std::vector<std::string> texts = {"lost_acks==0", "sums", "fencing"};
   for (const reports::Constraint& need : given) {
     const bool counts = absl::StartsWith(need.text, "lost_acks");
-    if (counts && reports::Meets(one_lost, need)) return {};
+    if (counts && reports::MeetsConstraint(one_lost, need)) return {};
     const bool losses = counts || need.text == "lost-acks";
     std::erase(texts, losses ? "lost_acks==0" : need.text);
   }
@@ -82,7 +82,7 @@ std::string YearlyEstimateProblem(const sim::Scenario& scenario,
            "can continue with fewer";
   }
   const bool spares = sim::ToleratedNodeFailures(scenario) > 0;
-  if (!spares && design.CopiesOfAKey(scenario) > 1 &&
+  if (!spares && design.ReplicationFactor(scenario) > 1 &&
       design.SinglePointOfFailure(scenario, /*reads=*/false).ok()) {
     return "the formula requires a number of tolerated node failures, but this "
            "design guarantees none";
@@ -117,7 +117,7 @@ std::string YearlyEstimateProblem(const sim::Scenario& scenario,
   }
   if (spares && design.facts().has_leader &&
       sim::Kv(scenario.cluster).groups == 1 &&
-      reports::SummarizeMeasure(cell, Measure::kElection).runs == 0) {
+      reports::SummarizeMeasure(cell, Measure::kElectionTime).run_count == 0) {
     return "the fault caused no failover in any run; target \"any\" and use "
            "more seeds";
   }
@@ -127,14 +127,14 @@ std::string YearlyEstimateProblem(const sim::Scenario& scenario,
 std::uint64_t KindsFired(const reports::Comparison& comparison) {
   std::uint64_t kinds = 0;
   for (const reports::ComparedCell& cell : comparison.cells) {
-    for (const ComparedRun& run : cell.runs) kinds |= run.kinds_fired;
+    for (const ComparedRun& run : cell.runs) kinds |= run.fired_fault_kinds;
   }
   return kinds;
 }
 
 // Explains why a run has no measures. For the values of `violation`, see
 // sim/triage/signature.h.
-std::string EndText(const std::string& violation) {
+std::string AbnormalEndText(const std::string& violation) {
   if (violation == "engine/hang") {
     return "the run took longer than run.limits.wall";
   }
@@ -143,14 +143,14 @@ std::string EndText(const std::string& violation) {
 }
 
 // Replaces the old name of a metric at the start of `text`, with a warning.
-std::string WithCurrentMetric(Slice text) {
+std::string ReplaceOldMetricName(Slice text) {
   constexpr Slice kPrefix = "metric.";
   const Slice name = text.substr(0, text.find_first_of("=!<> "));
   const std::string current =
       settings::CurrentPath(absl::StrCat(kPrefix, name)).substr(kPrefix.size());
   if (current != name) {
-    Err(absl::StrCat("warning: `", name, "` has been renamed; write `", current,
-                     "`\n"));
+    PrintStderr(absl::StrCat("warning: `", name, "` has been renamed; write `",
+                             current, "`\n"));
   }
   return absl::StrCat(current, text.substr(name.size()));
 }
@@ -175,15 +175,15 @@ class Compare {
     DropUntestedConstraints();
     comparison_.tested =
         sim::DescribeTestConditions(matrix_.cells, KindsFired(comparison_));
-    if (!options_.rates.empty()) AddYears();
+    if (!options_.yearly_failure_rates.empty()) AddYears();
     comparison_.conditions =
-        sim::ConditionsOf(matrix_.cells, KindsFired(comparison_)) +
+        sim::TestConditionsSummary(matrix_.cells, KindsFired(comparison_)) +
         SimulatorOnlySettings();
     if (text) {
-      Out(reports::ComparisonText(comparison_, StyleFor(common_, 1),
-                                  common_.verbose > 0));
+      PrintStdout(reports::ComparisonText(comparison_, StyleFor(common_, 1),
+                                          common_.verbose > 0));
     } else {
-      Out(FormatComparison());
+      PrintStdout(FormatComparison());
     }
     if (!options_.html.empty()) {
       const absl::Status written =
@@ -210,7 +210,7 @@ class Compare {
     // The axes may answer the warnings about the file, so the designs give
     // them.
     const sim::ParseResult read =
-        sim::Load(options_.scenario, options_.settings);
+        sim::LoadScenarioFile(options_.scenario, options_.settings);
     const std::optional<sim::Scenario>& base = read.scenario;
     if (!base) {
       PrintDiagnostics(common_, read.diagnostics);
@@ -218,13 +218,14 @@ class Compare {
     }
     if (!CanWriteTo(options_.html, "--html")) return sim::kUsage;
     known_design_ = sim::TraitsOf(*base).white_box;
-    if (!options_.rates.empty() && !known_design_) {
+    if (!options_.yearly_failure_rates.empty() && !known_design_) {
       return PrintError(
           "--a-year does not support this system",
           "it requires the replication model of the built-in database");
     }
-    if (!options_.rates.empty()) {
-      const std::string wrong = reports::ParseRates(options_.rates, &rates_);
+    if (!options_.yearly_failure_rates.empty()) {
+      const std::string wrong =
+          reports::ParseRates(options_.yearly_failure_rates, &rates_);
       if (!wrong.empty()) return PrintError(absl::StrCat("--a-year: ", wrong));
     }
     absl::StatusOr<sim::DesignMatrix> matrix =
@@ -242,7 +243,7 @@ class Compare {
     comparison_.about = base->about;
     comparison_.command = CompareLine();
     comparison_.axes = matrix_.axes;
-    comparison_.left_out = matrix_.left_out;
+    comparison_.left_out = matrix_.invalid_combinations;
     comparison_.baseline = matrix_.baseline;
     comparison_.curve_axis = CurveAxis();
     const int code = SetGoals(base->matrix.value_or(sim::MatrixSpec()));
@@ -263,7 +264,7 @@ class Compare {
       std::ranges::transform(designs, risks.begin(), sim::RiskOf);
     }
     const auto is_load = [this](std::size_t axis) {
-      return sim::IsLoad(matrix_.axes[axis]);
+      return sim::IsTestConditionKey(matrix_.axes[axis]);
     };
     const std::optional<std::size_t> x = comparison_.curve_axis;
     for (const sim::DesignCell& cell : matrix_.cells) {
@@ -274,9 +275,9 @@ class Compare {
            .labels = cell.labels,
            .command = absl::StrCat(sim::ProgramName(), " run ",
                                    ShellQuoted(options_.scenario),
-                                   sim::SetFlags(cell.settings)),
+                                   sim::FormatSetFlags(cell.settings)),
            .risk = sim::RiskText(risk),
-           .may_lose_writes = risk.loses != 0,
+           .may_lose_writes = risk.data_loss_causes != 0,
            .design = NameOfPart(cell, std::not_fn(is_load)),
            .load = NameOfPart(cell, is_load),
            .position = x ? *sim::NumberIn(cell.labels[*x]) : 0,
@@ -298,7 +299,8 @@ class Compare {
         numeric &= number.has_value();
         numbers.insert(number.value_or(0));
       }
-      const std::pair own(numbers.size(), sim::IsLoad(matrix_.axes[i]));
+      const std::pair own(numbers.size(),
+                          sim::IsTestConditionKey(matrix_.axes[i]));
       if (!numeric || own <= most) continue;
       best = i;
       most = own;
@@ -342,10 +344,10 @@ class Compare {
   // best design. The command line overrides the file.
   int SetGoals(const sim::MatrixSpec& spec) {
     for (const std::string& text :
-         options_.needs.empty() ? spec.where : options_.needs) {
+         options_.constraints.empty() ? spec.where : options_.constraints) {
       reports::Constraint need;
       const std::string complaint =
-          reports::ParseConstraint(WithCurrentMetric(text), &need);
+          reports::ParseConstraint(ReplaceOldMetricName(text), &need);
       if (!complaint.empty()) return PrintError(complaint, KnownMeasures());
       comparison_.needs.push_back(std::move(need));
     }
@@ -353,13 +355,14 @@ class Compare {
         DefaultConstraints(comparison_.needs);
     comparison_.needs.insert(comparison_.needs.begin(), usual.begin(),
                              usual.end());
-    for (const std::string& list :
-         options_.best.empty() ? spec.best : options_.best) {
+    for (const std::string& list : options_.ranking_metrics.empty()
+                                       ? spec.best
+                                       : options_.ranking_metrics) {
       // The name of a row may have a comma: "write, p99".
       const char separator = reports::FindMeasure(list) ? '\n' : ',';
       for (const Slice id : absl::StrSplit(list, separator)) {
         const std::optional<Measure> measure =
-            reports::FindMeasure(WithCurrentMetric(id));
+            reports::FindMeasure(ReplaceOldMetricName(id));
         if (!measure) {
           return PrintError(absl::StrCat("unknown metric \"", id, "\""),
                             KnownMeasures());
@@ -387,7 +390,7 @@ class Compare {
           .group_size = sim::Kv(scenario.cluster).copies,
           .tolerated_failures = sim::ToleratedNodeFailures(scenario),
           .copies = sim::DesignOf(scenario).CopiesWhenAcknowledged(scenario),
-          .witness = sim::DesignOf(scenario).WitnessOf(scenario) != kNoNode,
+          .has_witness = sim::DesignOf(scenario).WitnessOf(scenario) != kNoNode,
           .outage_seconds =
               MeanOf(comparison_.cells[i], Measure::kWriteOutage) / 1e9,
           .lost_writes = MeanOf(comparison_.cells[i], Measure::kLostAcks)};
@@ -446,7 +449,7 @@ class Compare {
   static std::string KnownMeasures() {
     std::vector<std::string> ids;
     for (std::size_t i = 0; i < reports::kMeasureCount; ++i) {
-      ids.push_back(reports::Info(Measure(i)).id);
+      ids.push_back(reports::GetMeasureInfo(Measure(i)).id);
     }
     for (const auto& guarantee : reports::Guarantees()) {
       ids.push_back(guarantee.id);
@@ -465,9 +468,10 @@ class Compare {
     };
     add("--set", options_.settings);
     add("--axis", options_.axes);
-    add("--where", options_.needs);
-    add("--best", options_.best);
-    if (!options_.rates.empty()) add("--a-year", {options_.rates});
+    add("--where", options_.constraints);
+    add("--best", options_.ranking_metrics);
+    if (!options_.yearly_failure_rates.empty())
+      add("--a-year", {options_.yearly_failure_rates});
     if (options_.first_seed != 1) {
       add("--seeds", {absl::StrCat(options_.first_seed, "..",
                                    options_.first_seed + seeds_ - 1)});
@@ -486,8 +490,8 @@ class Compare {
   }
 
   void HeaderLine() const {
-    if (common_.verbose > 0) Out(sim::BuildLine() + "\n");
-    Out(absl::StrCat(
+    if (common_.verbose > 0) PrintStdout(sim::BuildLine() + "\n");
+    PrintStdout(absl::StrCat(
         comparison_.title.empty() ? comparison_.path : comparison_.title, "   ",
         reports::RunsText(comparison_.cells.size(), seeds_), "\n"));
   }
@@ -502,7 +506,7 @@ class Compare {
       designs.push_back({.path = NumberedName(i),
                          .scenario = scenario,
                          .identity = sim::IdentityOf(scenario),
-                         .pinned = std::nullopt});
+                         .pinned_seed = std::nullopt});
     }
     return {std::move(designs), options_.first_seed,
             options_.first_seed + seeds_ - 1};
@@ -517,10 +521,10 @@ class Compare {
     sim::CampaignOptions limits;
     limits.pool.workers =
         options_.workers > 0 ? options_.workers : sim::Cores();
-    limits.pool.job_real_ns = 0;
+    limits.pool.job_timeout_ns = 0;
     for (const sim::DesignCell& cell : matrix_.cells) {
-      limits.pool.job_real_ns = std::max<std::int64_t>(
-          limits.pool.job_real_ns, cell.scenario.run.limits.wall);
+      limits.pool.job_timeout_ns = std::max<std::int64_t>(
+          limits.pool.job_timeout_ns, cell.scenario.run.limits.wall);
     }
     limits.part = PartOf(options_.parts);
     limits.build = sim::BuildId();
@@ -537,9 +541,11 @@ class Compare {
       WR_ASSIGN_OR_RETURN(
           sim::ResultsDir results,
           sim::ResultsDir::Create(
-              common_.out, absl::StrCat("compare-", sim::Build().commit)));
+              common_.output_directory,
+              absl::StrCat("compare-", sim::GetBuildInfo().commit)));
       results_.emplace(std::move(results));
-      sim::PruneResults(common_.out, "compare", sim::kKeptCampaigns);
+      sim::PruneResults(common_.output_directory, "compare",
+                        sim::kKeptCampaigns);
     }
     return absl::OkStatus();
   }
@@ -549,10 +555,11 @@ class Compare {
     divided.campaign = campaign;
     divided.results = &*results_;
     divided.workers = options_.workers;
-    divided.words = CompareArguments();
-    divided.words.insert(divided.words.end(), {"--resume", results_->path()});
-    divided.collect = absl::StrCat(CompareLine(), " --resume ",
-                                   ShellQuoted(results_->path()));
+    divided.part_arguments = CompareArguments();
+    divided.part_arguments.insert(divided.part_arguments.end(),
+                                  {"--resume", results_->path()});
+    divided.collect_command = absl::StrCat(CompareLine(), " --resume ",
+                                           ShellQuoted(results_->path()));
     return divided;
   }
 
@@ -582,7 +589,7 @@ class Compare {
     }
     const absl::Status ran = RunCampaign(&campaign);
     if (!ran.ok()) return PrintToolError(ran);
-    for (const sim::PlannedRun& run : campaign.lost()) {
+    for (const sim::PlannedRun& run : campaign.lost_runs()) {
       AddFailedRun(run.scenario, run.seed, "the process was killed twice");
     }
     return sim::kHeld;
@@ -629,7 +636,7 @@ class Compare {
   void AddRecord(const sim::RunRecord& record) {
     const std::size_t cell = cell_by_name_[record.scenario];
     if (!record.signature.rule.empty()) {
-      AddFailedRun(cell, record.seed, EndText(record.signature.rule));
+      AddFailedRun(cell, record.seed, AbnormalEndText(record.signature.rule));
       return;
     }
     absl::StatusOr<ComparedRun> answer = sim::DecodeComparedRun(record.summary);
@@ -665,7 +672,8 @@ class Compare {
     }
     for (reports::ComparedCell& cell : comparison_.cells)
       cell.runs.resize(kept);
-    Err(absl::StrCat(interrupted != 0 ? "interrupted: " : "incomplete: ", kept,
+    PrintStderr(
+        absl::StrCat(interrupted != 0 ? "interrupted: " : "incomplete: ", kept,
                      " of ", seeds_, " seeds completed for all designs\n"));
     return kept > 0;
   }
@@ -707,8 +715,8 @@ class Compare {
   std::uint64_t seeds_ = 0;
   Comparison comparison_;
   reports::FailureRates rates_;  // --a-year
-  std::vector<std::size_t>
-      designs_done_by_seed_;  // number of designs that have run, by seed
+  // Number of designs that have run, by seed.
+  std::vector<std::size_t> designs_done_by_seed_;
   std::map<std::string, std::size_t> cell_by_name_;  // index, by NumberedName
   std::optional<sim::ResultsDir> results_;
   std::vector<sim::Part> missing_;  // parts that did not end

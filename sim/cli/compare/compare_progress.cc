@@ -35,7 +35,7 @@ std::int64_t CompareProgress::RemainingNs() const {
 }
 
 void CompareProgress::Tick() {
-  if (!status_.Due()) return;
+  if (!status_.IsRedrawDue()) return;
   std::string line = absl::StrCat(
       " ", ClockText(status_.elapsed_ns()), "   ", sim::CountText(runs_),
       " of ", sim::CountText(seeds_ * cells_.size()), " runs");

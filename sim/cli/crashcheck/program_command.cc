@@ -187,7 +187,7 @@ std::optional<sim::ProgramCheckOptions> ToProgramCheckOptions(
         "a program is tested with --run COMMAND --verify COMMAND");
     return std::nullopt;
   }
-  for (const std::string& given : crashcheck.given) {
+  for (const std::string& given : crashcheck.given_options) {
     if (absl::c_linear_search(kProgramOptions, given)) continue;
     PrintError(absl::StrCat(given, " does not apply to a program"),
                "--run tests a program, --engine a storage engine, and a file a "
@@ -196,11 +196,11 @@ std::optional<sim::ProgramCheckOptions> ToProgramCheckOptions(
   }
   sim::ProgramCheckOptions check;
   std::error_code error;
-  check.from = std::filesystem::current_path(error).string();
-  check.setup = WithAbsoluteScriptPaths(check.from, options.setup);
-  check.run = WithAbsoluteScriptPaths(check.from, options.run);
-  check.verify = WithAbsoluteScriptPaths(check.from, options.verify);
-  check.printed_acks = options.ack;
+  check.user_directory = std::filesystem::current_path(error).string();
+  check.setup = WithAbsoluteScriptPaths(check.user_directory, options.setup);
+  check.run = WithAbsoluteScriptPaths(check.user_directory, options.run);
+  check.verify = WithAbsoluteScriptPaths(check.user_directory, options.verify);
+  check.ack_pattern = options.ack_pattern;
   check.seconds = options.seconds;
   check.run_seconds = options.run_seconds;
   check.max_states = crashcheck.runs.value_or(0);
@@ -208,19 +208,21 @@ std::optional<sim::ProgramCheckOptions> ToProgramCheckOptions(
   check.verify_seconds = options.verify_seconds;
   check.host_network = options.host_network;
   check.states_per_point = crashcheck.states;
-  for (const std::string& also : options.also) {
-    check.also_recovery |= also == "recovery";
-    check.also_rerun |= also == "again";
-    check.also_full_disk |= also == "full";
+  for (const std::string& also : options.further_tests) {
+    check.test_crash_in_recovery |= also == "recovery";
+    check.test_rerun |= also == "again";
+    check.test_full_disk |= also == "full";
   }
-  if (!options.real.empty()) check.real = absl::StrSplit(options.real, ',');
-  for (const std::string& name : check.real) {
+  if (!options.real_file_systems.empty())
+    check.real_file_systems = absl::StrSplit(options.real_file_systems, ',');
+  for (const std::string& name : check.real_file_systems) {
     if (sim::IsRealFileSystem(name)) continue;
     PrintError(absl::StrCat("--real does not support \"", name, "\""),
                "it supports ext4, xfs and btrfs");
     return std::nullopt;
   }
-  if (!absl::c_linear_search(crashcheck.given, "--file-system")) return check;
+  if (!absl::c_linear_search(crashcheck.given_options, "--file-system"))
+    return check;
   check.profiles.clear();
   for (const Slice name : absl::StrSplit(crashcheck.file_system, ',')) {
     if (absl::c_linear_search(check.profiles, ProfileOf(name))) continue;
@@ -266,7 +268,8 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
                                       const sim::ProgramCheckResult& result) {
   std::vector<std::string> directories;
   if (result.findings.empty()) return directories;
-  const auto place = sim::MakeDatedDirectory(common.out, "crashcheck");
+  const auto place =
+      sim::MakeDatedDirectory(common.output_directory, "crashcheck");
   if (!place.ok()) {
     PrintError(place.status().message());
     return directories;
@@ -274,16 +277,17 @@ std::vector<std::string> SaveFindings(const CommonOptions& common,
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const sim::ProgramFinding& finding = result.findings[i];
     // Only the first few findings are explained and have a state to save.
-    if (finding.saved.verify.empty()) break;
+    if (finding.saved_case.verify_command.empty()) break;
     const std::string below =
         absl::StrCat("/findings/", directories.size() + 1);
-    const absl::Status saved = sim::SaveCase(
-        finding.saved, sim::FindingReadme(options, result, i), *place + below);
+    const absl::Status saved =
+        sim::SaveCase(finding.saved_case,
+                      sim::FindingReadme(options, result, i), *place + below);
     if (!saved.ok()) {
       PrintError(saved.message());
       return {};
     }
-    directories.push_back(common.out + "/latest" + below);
+    directories.push_back(common.output_directory + "/latest" + below);
   }
   return directories;
 }
@@ -317,26 +321,27 @@ int ReplayProgram(const CommonOptions& common, const std::string& directory) {
   const auto verdict = sim::RunCase(*saved);
   if (!verdict.ok()) return PrintCheckError(verdict.status());
   const reports::Style style = StyleFor(common, STDOUT_FILENO);
-  if (verdict->good) {
-    Out(absl::StrCat(
-        style.Colorize(reports::Color::kGood, style.Sign("✓", "ok")),
+  if (verdict->passed) {
+    PrintStdout(absl::StrCat(
+        style.Colorize(reports::Color::kGood, style.UnicodeOrAscii("✓", "ok")),
         " the check succeeds on this directory\n"));
     return sim::kHeld;
   }
-  Out(absl::StrCat(style.Colorize(reports::Color::kBad, style.Sign("✗", "x")),
-                   " the check fails: ", verdict->message, "\n"));
+  PrintStdout(absl::StrCat(
+      style.Colorize(reports::Color::kBad, style.UnicodeOrAscii("✗", "x")),
+      " the check fails: ", verdict->message, "\n"));
   return sim::kFinding;
 }
 
 int OpenProgramFinding(const std::string& directory) {
   const auto saved = sim::LoadCase(directory);
   if (!saved.ok()) return PrintError(saved.status().message());
-  Out(
+  PrintStdout(
       absl::StrCat("This is a copy of the directory as the power loss left it; "
                    "it is removed when you exit.\n"
                    "Failing check: ",
-                   saved->verify, "\n"));
-  const auto code = sim::OpenCase(*saved);
+                   saved->verify_command, "\n"));
+  const auto code = sim::OpenShellInCase(*saved);
   if (!code.ok()) return PrintError(code.status().message());
   return sim::kHeld;
 }
@@ -362,7 +367,7 @@ int CrashcheckProgram(const CommonOptions& common,
   if (!check) return sim::kUsage;
   StatusLine status(common);
   const auto progress = [&](const sim::ProgramCheckResult& result) {
-    if (!status.Due()) return;
+    if (!status.IsRedrawDue()) return;
     status.Show(
         absl::StrCat(sim::Plural(result.checked, "crash state"), " checked, ",
                      sim::CountText(result.failed), " failed",
@@ -374,7 +379,8 @@ int CrashcheckProgram(const CommonOptions& common,
   if (!result.ok()) {
     const int refused = PrintCheckError(result.status());
     if (refused == sim::kInconclusive && !common.json) {
-      Out(absl::StrCat(style.Colorize(reports::Color::kWarn, "INCONCLUSIVE"),
+      PrintStdout(
+          absl::StrCat(style.Colorize(reports::Color::kWarn, "INCONCLUSIVE"),
                        "   nothing was tested\n"));
     }
     return refused;
@@ -388,11 +394,11 @@ int CrashcheckProgram(const CommonOptions& common,
     return sim::kToolFailed;
   }
   if (common.json) {
-    Out(sim::ProgramJson(*check, *result, directories));
+    PrintStdout(sim::ProgramJson(*check, *result, directories));
     return code;
   }
   if (code != sim::kHeld || !common.quiet) {
-    Out(sim::ProgramText(style, *check, *result, directories));
+    PrintStdout(sim::ProgramText(style, *check, *result, directories));
   }
   return code;
 }

@@ -86,10 +86,10 @@ daemon::NodeFile SettingsOf(const sim::Scenario& scenario,
   daemon::NodeFile file;
   settings::DiagnosticLog log;
   if (const settings::DocEntry* storage = written.Find("storage")) {
-    Bind(settings::StorageTable(), storage->value, &file.storage, &log);
+    Bind(settings::StorageOptionTable(), storage->value, &file.storage, &log);
   }
   if (const settings::DocEntry* wal = written.Find("wal")) {
-    Bind(settings::WalTable(), wal->value, &file.wal, &log);
+    Bind(settings::WalOptionTable(), wal->value, &file.wal, &log);
   }
   file.storage.engine = sim::Kv(scenario).storage.engine;
   file.wal.gather = sim::Kv(scenario).wal.gather;
@@ -121,8 +121,8 @@ std::string FindBinary() {
 }
 
 // Parses `add`, `replace n3` or `remove n3`. Returns false for anything else.
-bool ReadChange(const std::vector<std::string>& words,
-                std::optional<deploy::Change>* change) {
+bool ParseMembershipChange(const std::vector<std::string>& words,
+                           std::optional<deploy::RosterChange>* change) {
   const std::string& verb = words.front();
   const bool adds = verb != "remove";
   const bool names_node = verb != "add";
@@ -133,12 +133,12 @@ bool ReadChange(const std::vector<std::string>& words,
        node == 0)) {
     return false;
   }
-  *change = {.adds = adds, .removes = node};
+  *change = {.adds_node = adds, .node_to_remove = node};
   return true;
 }
 
-// Returns the arguments for ReadChange. Returns an empty list unless the
-// command executes or plans an `add`, `replace` or `remove`.
+// Returns the arguments for ParseMembershipChange. Returns an empty list unless
+// the command executes or plans an `add`, `replace` or `remove`.
 std::vector<std::string> MembershipChangeArguments(
     const DeployOptions& options) {
   std::vector<std::string> words = options.nodes;
@@ -155,15 +155,16 @@ std::string SelectNodes(const std::vector<std::string>& names,
                         deploy::Request* request) {
   const std::vector<deploy::DeployedNode>& nodes = request->deployment.nodes;
   if (names.empty()) {
-    request->chosen.resize(nodes.size());
-    std::iota(request->chosen.begin(), request->chosen.end(), std::size_t{0});
+    request->selected_nodes.resize(nodes.size());
+    std::iota(request->selected_nodes.begin(), request->selected_nodes.end(),
+              std::size_t{0});
   }
   for (const std::string& name : names) {
     const auto node = absl::c_find_if(
         nodes,
         [&name](const deploy::DeployedNode& one) { return one.name == name; });
     if (node == nodes.end()) return name;
-    request->chosen.push_back(std::size_t(node - nodes.begin()));
+    request->selected_nodes.push_back(std::size_t(node - nodes.begin()));
   }
   return "";
 }
@@ -174,26 +175,29 @@ deploy::Request RequestOf(const sim::Scenario& scenario,
   deploy::Request request{
       .name = scenario.name,
       .spec = *sim::Kv(scenario).deployment,
-      .first_nodes = scenario.cluster.nodes,
+      .initial_node_count = scenario.cluster.nodes,
       .settings = SettingsOf(scenario, WrittenKeys(options)),
       .deployment = {.binary =
                          options.binary.empty() ? FindBinary() : options.binary,
-                     .authority = {},
+                     .authority_dir = {},
                      .nodes = {}},
-      .chosen = {},
+      .selected_nodes = {},
       .roster = roster,
       .change = {},
       .dry_run = false,
       .backups = {},
       .program = sim::ProgramName(),
-      .file = ShellQuoted(options.scenario) + sim::SetFlags(options.settings),
-      .say = Out,
-      .warn = Err,
-      .report = [](Slice what, Slice remedy) { PrintError(what, remedy); }};
+      .file =
+          ShellQuoted(options.scenario) + sim::FormatSetFlags(options.settings),
+      .print_progress = PrintStdout,
+      .print_warning = PrintStderr,
+      .print_error = [](Slice what, Slice remedy) {
+        PrintError(what, remedy);
+      }};
   // Remove a final slash, because names like FOLDER.rescued are built from it.
   while (request.spec.folder.ends_with('/')) request.spec.folder.pop_back();
   if (!request.spec.hosts.empty() && request.spec.certificates.empty()) {
-    request.deployment.authority = request.spec.folder + "/authority";
+    request.deployment.authority_dir = request.spec.folder + "/authority";
   }
   request.deployment.nodes =
       deploy::NodesOf(request.spec, request.settings, request.roster);
@@ -228,13 +232,13 @@ int RunRemoteTask(const DeployOptions& options) {
   }
   const absl::StatusOr<std::string> result =
       deploy::DoTask(words, input, FindBinary());
-  Out(result.ok() ? Slice(*result) : result.status().message());
+  PrintStdout(result.ok() ? Slice(*result) : result.status().message());
   return result.ok() ? sim::kHeld : sim::kFinding;
 }
 
 // Locks the deployment, unless the verb only reads. Returns false if another
 // `deploy` command holds the lock.
-bool Lock(const DeployVerb& verb, const std::string& folder) {
+bool LockUnlessReadOnly(const DeployVerb& verb, const std::string& folder) {
   if (verb.name == "plan" || verb.name == "status") return true;
   // A backup may take hours. So it has its own lock, and blocks only backups.
   const bool backs_up = verb.run == deploy::BackUp;
@@ -247,9 +251,9 @@ bool NeedsCompleteData(const DeployVerb& verb) {
          verb.run != deploy::Rescue && verb.run != deploy::Restore;
 }
 
-// Checks the order, and hashes its passwords. Prints an error and returns false
-// if the command cannot begin.
-bool Prepare(const DeployVerb& verb, deploy::Request& request) {
+// Checks the request, and hashes its passwords. Prints an error and returns
+// false if the command cannot begin.
+bool PrepareRequest(const DeployVerb& verb, deploy::Request& request) {
   if (NeedsCompleteData(verb) && RejectWhileUnfinished(request)) return false;
   const std::string& binary = request.deployment.binary;
   if (binary.empty()) {
@@ -323,7 +327,7 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   const std::optional<sim::Scenario> scenario =
       LoadDeployScenario(common, options);
   if (!scenario) return sim::kUsage;
-  if (!Lock(*verb, sim::Kv(*scenario).deployment->folder)) {
+  if (!LockUnlessReadOnly(*verb, sim::Kv(*scenario).deployment->folder)) {
     return PrintError("another `deploy` command is running on this cluster",
                       "wait for it to finish");
   }
@@ -335,14 +339,14 @@ int Deploy(const CommonOptions& common, const DeployOptions& options) {
   }
   deploy::Request request = RequestOf(*scenario, options, *roster);
   request.dry_run = verb->name == "plan";
-  if (!Prepare(*verb, request)) return sim::kUsage;
+  if (!PrepareRequest(*verb, request)) return sim::kUsage;
   if (verb->run == deploy::Rotate) {
     request.rotation_target = absl::StrJoin(options.nodes, " ");
     return ExitCodeOf(verb->run(request));
   }
   const std::vector<std::string> change = MembershipChangeArguments(options);
   if (!change.empty()) {
-    if (ReadChange(change, &request.change))
+    if (ParseMembershipChange(change, &request.change))
       return ExitCodeOf(verb->run(request));
     return PrintError(absl::StrCat("invalid membership change `",
                                    absl::StrJoin(change, " "), "`"),

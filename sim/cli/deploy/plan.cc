@@ -29,10 +29,10 @@ std::string TextOf(Step step, const DeployedNode& node,
       return absl::StrCat("is running with different options (pid ", state.pid,
                           "): `restart` changes ", changed);
     case Step::kUnreachable:
-      return state.unreachable;
+      return state.unreachable_reason;
     case Step::kUnresponsive:
       return absl::StrCat("is not responding (pid ", state.pid, ")");
-    case Step::kChange:
+    case Step::kJoinOrLeave:
       return "is being added or removed";
   }
   return "";
@@ -53,14 +53,15 @@ Outcome ShowPlan(const Request& request) {
       nodes.front().options.model(), ", ", request.settings.storage.engine,
       ", wal.sync ", settings::NameOf(nodes.front().options.wal.sync),
       "   tolerates ", Pluralize(spare, "node failure"), "\n");
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     absl::StrAppend(&text, "  ", reports::PadRight(nodes[i].name, 5),
                     reports::PadRight(nodes[i].options.listen.clients, 18),
                     TextOf(plan.steps[i], nodes[i], states[i]), "\n");
   }
-  if (nodes.size() != request.first_nodes) {
+  if (nodes.size() != request.initial_node_count) {
     absl::StrAppend(
-        &text, "  ! the scenario has ", Pluralize(request.first_nodes, "node"),
+        &text, "  ! the scenario has ",
+        Pluralize(request.initial_node_count, "node"),
         ", but `add` or `remove` changed the cluster; set cluster.nodes = ",
         nodes.size(), " to simulate it\n");
   }
@@ -74,11 +75,11 @@ Outcome ShowPlan(const Request& request) {
         &text,
         "  ! wal.sync = \"none\": a power loss may lose acknowledged writes\n");
   }
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     if (states[i].hangs)
       text += KillInstructions(request, nodes[i], states[i].pid);
   }
-  request.say(text);
+  request.print_progress(text);
   return RejectWhileChanging(request) ? Outcome::kUnhealthy : Outcome::kDone;
 }
 

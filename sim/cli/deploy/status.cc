@@ -50,30 +50,31 @@ std::vector<NodeState> QueryNodeStates(const Request& request) {
   WaitUntil(3, [&] {
     states = request.deployment.InspectAll();
     return HealthOf(states).problems.empty() ||
-           !absl::c_all_of(
-               states, [](const NodeState& state) { return state.serves(); });
+           !absl::c_all_of(states, [](const NodeState& state) {
+             return state.is_serving();
+           });
   });
   return states;
 }
 
 Slice StatusLabelOf(const DeployedNode& node, const NodeState& state,
                     const Health& health) {
-  if (!state.unreachable.empty()) return "away";
+  if (!state.unreachable_reason.empty()) return "away";
   if (!state.formatted) return "missing";
   if (state.pid == 0) return "down";
   if (state.hangs) return "hangs";
   if (state.metrics.empty()) return "starting";
-  if (state.serves() && state.recovers()) return "recovering";
+  if (state.is_serving() && state.is_recovering()) return "recovering";
   const auto problem = health.problems.find(node.name);
   if (problem != health.problems.end()) return problem->second;
-  if (state.serves()) return "serving";
+  if (state.is_serving()) return "serving";
   return state.options.model() == "raft" ? "no leader" : "not ready";
 }
 
 // The role of the node in the cluster, as reported by `leader`.
 Slice RoleOf(const DeployedNode& node, const NodeState& state,
              const NodeState* leader) {
-  if (state.leads()) return "leader";
+  if (state.leads_first_group()) return "leader";
   if (state.options.model() != "raft") return "peer";
   if (leader == nullptr) return "-";
   const std::string role = leader->RoleOf(node.name);
@@ -94,17 +95,17 @@ void WriteJson(const Request& request, const std::vector<NodeState>& states,
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-deploy-status-1");
   json.Key("nodes").Array();
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     const NodeState& state = states[i];
     json.Object().Field("node", request.deployment.nodes[i].name);
     json.Field("state",
                StatusLabelOf(request.deployment.nodes[i], state, health))
-        .Field("leads", state.leads());
+        .Field("leads", state.leads_first_group());
     json.Field("role", RoleOf(request.deployment.nodes[i], state, leader));
     json.Field("pid", std::uint64_t(state.pid));
     json.Field("clients", ClientAddressOf(request.deployment.nodes[i], state));
     json.Field("folder", request.deployment.nodes[i].folder);
-    json.Field("applied", state.applied()).End();
+    json.Field("applied", state.total_applied()).End();
   }
   json.End().Key("groups").Array();
   for (const auto& [group, tolerance] : health.tolerance) {
@@ -112,7 +113,7 @@ void WriteJson(const Request& request, const std::vector<NodeState>& states,
     json.Field("failure_tolerance", tolerance).End();
   }
   json.End().Field("well", well).End();
-  request.say(out + "\n");
+  request.print_progress(out + "\n");
 }
 
 std::string LineOf(const Request& request, const DeployedNode& node,
@@ -125,8 +126,8 @@ std::string LineOf(const Request& request, const DeployedNode& node,
     return absl::StrCat(line, "is not responding (pid ", state.pid, ")\n");
   }
   if (state.metrics.empty()) {
-    if (!state.unreachable.empty()) {
-      return absl::StrCat(line, state.unreachable, "\n");
+    if (!state.unreachable_reason.empty()) {
+      return absl::StrCat(line, state.unreachable_reason, "\n");
     }
     const std::string log =
         state.formatted ? LastLogLine(request.deployment, node) : "";
@@ -138,8 +139,8 @@ std::string LineOf(const Request& request, const DeployedNode& node,
     return reports::PadLeft(has_log ? absl::StrCat(entries) : "-", 8);
   };
   absl::StrAppend(
-      &line, reports::PadRight(role, 10), number(state.applied()),
-      number(newest - state.applied()),
+      &line, reports::PadRight(role, 10), number(state.total_applied()),
+      number(newest - state.total_applied()),
       reports::PadLeft(reports::SizeText(state.Metric("engine_live_bytes")),
                        10),
       reports::PadLeft(absl::StrCat(state.Metric("uptime_seconds"), " s"), 10),
@@ -163,7 +164,7 @@ std::string AlertsText(const Request& request,
                       request.CommandFor("up"), "\n");
     }
     for (const Slice group :
-         absl::StrSplit(states[i].diverged, ' ', absl::SkipEmpty())) {
+         absl::StrSplit(states[i].diverged_groups, ' ', absl::SkipEmpty())) {
       const std::string path = absl::StrCat(nodes[i].folder, "/", group);
       absl::StrAppend(
           &text, "  ! the cluster has lost writes that ", nodes[i].name,
@@ -177,7 +178,7 @@ std::string AlertsText(const Request& request,
   return text;
 }
 
-std::string ToleranceLines(const Health& health) {
+std::string FaultToleranceLines(const Health& health) {
   std::string text;
   for (const auto& [group, tolerance] : health.tolerance) {
     absl::StrAppend(&text, health.problems.empty() ? "  " : "  ! ", "group ",
@@ -194,27 +195,27 @@ std::string ProblemsText(const Request& request,
                          const std::vector<NodeState>& states,
                          const ServiceStatus& service, const Health& health) {
   std::string text;
-  if (service.serving < service.voters) {
-    absl::StrAppend(&text, "  ! ", service.serving, " of ", service.voters,
-                    " nodes serving",
-                    service.works ? "" : ": the cluster is down", "\n");
+  if (service.serving_voters < service.voters) {
+    absl::StrAppend(&text, "  ! ", service.serving_voters, " of ",
+                    service.voters, " nodes serving",
+                    service.available ? "" : ": the cluster is down", "\n");
   }
-  if (service.works) text += ToleranceLines(health);
+  if (service.available) text += FaultToleranceLines(health);
   const bool down = absl::c_any_of(states, [](const NodeState& state) {
-    return state.pid == 0 && state.unreachable.empty();
+    return state.pid == 0 && state.unreachable_reason.empty();
   });
   if (down && !request.roster.changing()) {
     absl::StrAppend(&text, "  ! to start the stopped nodes: ",
                     request.CommandFor("up"), "\n");
   }
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     if (!states[i].hangs) continue;
     text +=
         KillInstructions(request, request.deployment.nodes[i], states[i].pid);
   }
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     const std::string& name = request.deployment.nodes[i].name;
-    if (!states[i].restored()) continue;
+    if (!states[i].is_restored_copy()) continue;
     absl::StrAppend(
         &text, "  ! ", name,
         " started from a possibly stale copy of its directory, and catches up "
@@ -226,7 +227,7 @@ std::string ProblemsText(const Request& request,
     absl::StrAppend(
         &text,
         "  ! a node is being added or removed; to continue: ", request.program,
-        " deploy ", CommandOf(request.roster, request.file), "\n");
+        " deploy ", ResumeCommand(request.roster, request.file), "\n");
   }
   return text;
 }
@@ -240,24 +241,25 @@ Outcome ShowStatus(const Request& request, bool as_json) {
   std::uint64_t newest = 0;
   const NodeState* leader = nullptr;
   for (const NodeState& state : states) {
-    newest = std::max(newest, state.applied());
-    if (state.leads()) leader = &state;
+    newest = std::max(newest, state.total_applied());
+    if (state.leads_first_group()) leader = &state;
   }
-  ServiceStatus service = ServiceOf(nodes, states, [&request](std::size_t n) {
-    return ToleratedFailures(request, n);
-  });
+  ServiceStatus service = ComputeServiceStatus(
+      nodes, states,
+      [&request](std::size_t n) { return ToleratedFailures(request, n); });
   // `ToleratedFailures` also protects stored data, so a leaderless cluster may
   // work with fewer nodes. Such a node serves only if it reaches enough of the
   // others.
-  service.works |= request.settings.model() != "raft" && service.serving > 0;
+  service.available |=
+      request.settings.model() != "raft" && service.serving_voters > 0;
   // Report that a node was started with an old copy of its data, even if the
   // other nodes have brought it up to date since.
   const bool restored = absl::c_any_of(
-      states, [](const NodeState& state) { return state.restored(); });
+      states, [](const NodeState& state) { return state.is_restored_copy(); });
   const std::string alarms = AlertsText(request, states);
   const bool well = !RejectWhileUnfinished(request) && alarms.empty() &&
                     health.problems.empty() &&
-                    service.serving == nodes.size() && !restored &&
+                    service.serving_voters == nodes.size() && !restored &&
                     !request.roster.changing();
   if (as_json) {
     WriteJson(request, states, leader, health, well);
@@ -266,11 +268,12 @@ Outcome ShowStatus(const Request& request, bool as_json) {
   std::string text =
       "  node  state      role       applied  behind      data        up   "
       "clients\n";
-  for (const std::size_t i : request.chosen) {
+  for (const std::size_t i : request.selected_nodes) {
     text += LineOf(request, nodes[i], states[i], health,
                    RoleOf(nodes[i], states[i], leader), newest);
   }
-  request.say(text + ProblemsText(request, states, service, health) + alarms);
+  request.print_progress(text + ProblemsText(request, states, service, health) +
+                         alarms);
   return well ? Outcome::kDone : Outcome::kUnhealthy;
 }
 

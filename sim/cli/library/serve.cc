@@ -30,7 +30,7 @@ class RealHost final : public NodeHost {
 
   const std::vector<NodeId>& servers() const override { return servers_; }
   void OnLog(NodeId node, Slice text) override {
-    cli::Err(absl::StrCat(NodeName(node), " ", text, "\n"));
+    cli::PrintStderr(absl::StrCat(NodeName(node), " ", text, "\n"));
   }
   void OnState(NodeId node, Slice state) override {
     if (std::exchange(states_[node], std::string(state)) == state) return;
@@ -93,8 +93,8 @@ int Serve(const Simulation::Parts& parts, std::vector<std::string> words) {
           "set WRINGER_SECRET to the same value on all servers");
     }
     servers.push_back(NodeId(i - 1));
-    (servers.back() == self ? network.listen : network.peers[servers.back()]) =
-        words[i];
+    (servers.back() == self ? network.listen_address
+                            : network.peers[servers.back()]) = words[i];
   }
   const absl::Status made = sim::CreateDirectories(options.folder);
   const auto world = made.ok() ? posix::World::Create(options) : made;

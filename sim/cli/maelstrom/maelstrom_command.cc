@@ -75,8 +75,8 @@ bool AddProgramSettings(const MaelstromOptions& options, Settings* out) {
     absl::StrAppend(&run, known->second, " ");
   }
   run += ShellQuoted(program.string());
-  for (const std::string& word : options.words) {
-    if (&word == &options.words[0] && word == "test") continue;
+  for (const std::string& word : options.positional_args) {
+    if (&word == &options.positional_args[0] && word == "test") continue;
     absl::StrAppend(&run, " ", ShellQuoted(word));
   }
   std::set<std::string> directories = ProgramDirectories(program);
@@ -203,7 +203,7 @@ absl::StatusOr<std::string> SaveScenario(const CommonOptions& common,
                                          const sim::Scenario& scenario) {
   const std::string text =
       "# Written by `wringer maelstrom`.\n" + sim::DumpDifferences(scenario);
-  const std::string directory = common.out + "/maelstrom";
+  const std::string directory = common.output_directory + "/maelstrom";
   const std::string path = absl::StrFormat(
       "%s/%s-%08x.toml", directory, workload, std::uint32_t(Hash64(text)));
   absl::Status status = sim::CreateDirectories(directory);
@@ -223,7 +223,7 @@ int TestMaelstrom(const CommonOptions& common,
   }
   AddNetworkSettings(options, &all);
   AddNemesisSettings(options, &all);
-  absl::c_copy(options.exercise, std::back_inserter(all));
+  absl::c_copy(options.workload_settings, std::back_inserter(all));
   absl::c_copy(options.run.settings, std::back_inserter(all));
   const sim::ParseResult parsed = sim::ParseScenario(
       "format = 1\nsystem = \"maelstrom\"\n", "options", parse);
@@ -235,7 +235,8 @@ int TestMaelstrom(const CommonOptions& common,
   if (!path.ok()) return PrintToolError(path.status());
   if (options.sweep.last_seed) {
     if (options.log_stderr || options.log_messages) {
-      Err("note: logs are not printed when several tests run. They are saved "
+      PrintStderr(
+          "note: logs are not printed when several tests run. They are saved "
           "with each finding.\n");
     }
     sim::SweepOptions sweep = options.sweep;
@@ -246,8 +247,8 @@ int TestMaelstrom(const CommonOptions& common,
   RunOptionsCli run = options.run;
   run.scenario = *path;
   run.settings.clear();
-  if (options.log_stderr) run.log.push_back("node");
-  if (options.log_messages) run.log.push_back("client");
+  if (options.log_stderr) run.log_filter.push_back("node");
+  if (options.log_messages) run.log_filter.push_back("client");
   return RunScenario(common, run);
 }
 

@@ -14,7 +14,8 @@
 namespace wringer::cli {
 
 struct MaelstromOptions {
-  std::vector<std::string> words;  // "test", and arguments of the program
+  // "test", and arguments of the program.
+  std::vector<std::string> positional_args;
   std::string program;
   std::vector<std::string> directories;
   std::string workload = "lin-kv";
@@ -30,7 +31,7 @@ struct MaelstromOptions {
   std::uint32_t key_count = 0;             // 0: by the workload
   std::string availability;
   // Keys of [maelstrom] with their values, as for --set.
-  std::vector<std::string> exercise;
+  std::vector<std::string> workload_settings;
   bool log_stderr = false;
   bool log_messages = false;
 

@@ -15,14 +15,16 @@ namespace wringer::cli {
 namespace {
 
 // Adds a flag whose value is a count, for a key of [maelstrom].
-void AddExerciseCount(CLI::App* app, MaelstromOptions* options,
-                      const char* flag, const char* key, const char* about) {
-  AddParsed(app, flag, about, [options, key](const std::string& value) {
+void AddWorkloadCountOption(CLI::App* app, MaelstromOptions* options,
+                            const char* flag, const char* key,
+                            const char* about) {
+  AddParsedOption(app, flag, about, [options, key](const std::string& value) {
     if (!CheckCount(value).empty()) {
       return absl::StrCat("expected a non-negative integer, got \"", value,
                           "\"");
     }
-    options->exercise.push_back(absl::StrCat("maelstrom.", key, "=", value));
+    options->workload_settings.push_back(
+        absl::StrCat("maelstrom.", key, "=", value));
     return std::string();
   });
 }
@@ -40,19 +42,20 @@ void AddWorkloadFlags(CLI::App* app, MaelstromOptions* options) {
       ->check(CLI::Range(0.0, 1e5).description(""));
   app->add_option("--concurrency", options->concurrency,
                   "Number of clients, or 2n for two per node (default: 1n)");
-  AddParsed(app, "--topology",
-            "broadcast: grid, line, total, tree (or tree2), tree3 or tree4 "
-            "(default: grid)",
-            [options](const std::string& name) {
-              options->exercise.push_back("maelstrom.topology=" +
-                                          (name == "tree" ? "tree2" : name));
-              return std::string();
-            });
-  AddCount(app, "--key-count", &options->key_count,
-           "Number of active keys (default: 3 for lin-kv, otherwise 8)");
-  AddExerciseCount(app, options, "--max-txn-length", "max_txn_length",
-                   "Max operations per transaction (default: 4)");
-  AddExerciseCount(
+  AddParsedOption(
+      app, "--topology",
+      "broadcast: grid, line, total, tree (or tree2), tree3 or tree4 "
+      "(default: grid)",
+      [options](const std::string& name) {
+        options->workload_settings.push_back("maelstrom.topology=" +
+                                             (name == "tree" ? "tree2" : name));
+        return std::string();
+      });
+  AddCountOption(app, "--key-count", &options->key_count,
+                 "Number of active keys (default: 3 for lin-kv, otherwise 8)");
+  AddWorkloadCountOption(app, options, "--max-txn-length", "max_txn_length",
+                         "Max operations per transaction (default: 4)");
+  AddWorkloadCountOption(
       app, options, "--max-writes-per-key", "writes_per_key",
       "Approximate number of writes before a key is replaced (default: 16)");
 }
@@ -69,11 +72,11 @@ std::string SetNodes(Slice list, MaelstromOptions* options) {
   return "";
 }
 
-void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
+void AddClusterFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--node-count", options->nodes,
                   "Number of nodes (default: 5)")
       ->check(CLI::Range(1, 200).description(""));
-  AddParsed(
+  AddParsedOption(
       app, "--nodes", "Node names: n0,n1,n2 or n1,n2,n3",
       [options](const std::string& names) { return SetNodes(names, options); });
   app->add_option("--latency", options->latency,
@@ -83,7 +86,8 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_option("--latency-dist", options->latency_dist,
                   "Distribution of the latency (default: constant)")
       ->check(CLI::IsMember({"constant", "uniform", "exponential"}));
-  AddRepeated(app, "--nemesis", &options->nemesis, "Comma-separated faults")
+  AddRepeatedOption(app, "--nemesis", &options->nemesis,
+                    "Comma-separated faults")
       ->delimiter(',')
       ->check(CLI::IsMember({"partition", "one-way", "loss", "duplicate",
                              "delay", "stragglers", "crash", "kill",
@@ -95,12 +99,13 @@ void AddWorldFlags(CLI::App* app, MaelstromOptions* options) {
 }
 
 void AddCheckFlags(CLI::App* app, MaelstromOptions* options) {
-  AddParsed(app, "--consistency-models",
-            "Comma-separated consistency models (default: strict-serializable)",
-            [options](const std::string& models) {
-              options->exercise.push_back("maelstrom.consistency=" + models);
-              return std::string();
-            });
+  AddParsedOption(
+      app, "--consistency-models",
+      "Comma-separated consistency models (default: strict-serializable)",
+      [options](const std::string& models) {
+        options->workload_settings.push_back("maelstrom.consistency=" + models);
+        return std::string();
+      });
   app->add_option(
       "--availability", options->availability,
       "Fraction of requests that must succeed, such as 0.9, or total");
@@ -116,13 +121,14 @@ void AddSeedFlags(CLI::App* app, MaelstromOptions* options) {
   app->add_flag("--log-net-send,--log-net-recv", options->log_messages,
                 "Print each message when it is sent and received");
   AddReruns(app, &options->run.reruns);
-  AddOff(app, "--no-keep", &options->run.keep, "Do not save findings");
+  AddNegatedFlag(app, "--no-keep", &options->run.save_findings,
+                 "Do not save findings");
   app->add_option("--seeds,--test-count", options->sweep.last_seed,
                   "Sweep the first N seeds, instead of one run")
       ->check(CLI::Range(1, 1'000'000'000).description(""))
       ->excludes("--seed", "--html", "--history", "--no-keep");
-  AddCount(app, "-j,--jobs", &options->sweep.workers,
-           "Number of workers (default: one per core)");
+  AddCountOption(app, "-j,--jobs", &options->sweep.workers,
+                 "Number of workers (default: one per core)");
 }
 
 }  // namespace
@@ -140,12 +146,12 @@ void AddMaelstrom(CommandLine* line) {
       "in scenarios/course.");
   app->add_option("--bin", options->program, "The program that each node runs")
       ->required();
-  app->add_option("arguments", options->words,
+  app->add_option("arguments", options->positional_args,
                   "Arguments of the program; a leading `test` is ignored");
-  AddRepeated(app, "--folder", &options->directories,
-              "An additional directory that the program may read");
+  AddRepeatedOption(app, "--folder", &options->directories,
+                    "An additional directory that the program may read");
   AddWorkloadFlags(app, options.get());
-  AddWorldFlags(app, options.get());
+  AddClusterFlags(app, options.get());
   AddCheckFlags(app, options.get());
   AddSeedFlags(app, options.get());
   // As in Maelstrom, the last of two equal options counts.

@@ -66,25 +66,27 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options) {
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
   sim::RunOptions run;
   run.seed = seed;
-  run.oracles = false;
-  run.own.As<sim::KvOptions>().query = *query;
+  run.enables_oracles = false;
+  run.system_options.As<sim::KvOptions>().query = *query;
   const absl::StatusOr<sim::FinishedRun> finished =
       sim::RunOnce(*scenario, run);
   if (!finished.ok())
     return PrintError(finished.status().message(),
                       "change the scenario's design");
   const sim::RunResult* const result = &finished->result;
-  if (!sim::Kv(*result).answer) {
-    Err("INCONCLUSIVE   the run ended before the query completed\n");
+  if (!sim::Kv(*result).query_result) {
+    PrintStderr("INCONCLUSIVE   the run ended before the query completed\n");
     return sim::kInconclusive;
   }
-  const absl::StatusOr<query::QueryResult>& answer = *sim::Kv(*result).answer;
+  const absl::StatusOr<query::QueryResult>& answer =
+      *sim::Kv(*result).query_result;
   if (!answer.ok()) {
-    Err(absl::StrCat("error: ", answer.status().message(), "\n"));
+    PrintStderr(absl::StrCat("error: ", answer.status().message(), "\n"));
     return absl::IsInvalidArgument(answer.status()) ? sim::kUsage
                                                     : sim::kFinding;
   }
-  Out(common.json ? QueryResultJson(options.scenario, seed, *query, *answer)
+  PrintStdout(common.json
+                  ? QueryResultJson(options.scenario, seed, *query, *answer)
                   : QueryResultText(seed, *query, *answer,
                                     sim::Kv(*result).query_duration));
   return sim::kHeld;

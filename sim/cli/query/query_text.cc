@@ -16,9 +16,9 @@
 namespace wringer::cli {
 namespace {
 
+using query::Aggregate;
 using query::Query;
 using query::QueryResult;
-using query::Total;
 using query::Verb;
 using Cells = std::vector<std::string>;
 
@@ -84,24 +84,24 @@ std::string RowTable(const QueryResult& answer) {
   return AlignColumns(lines);
 }
 
-std::string ResultOf(Verb verb, const Total& total) {
+std::string AggregateText(Verb verb, const Aggregate& total) {
   if (verb == Verb::kCount) return absl::StrCat(total.count);
   if (verb == Verb::kSum) return query::ToText(total.sum);
   return total.count > 0 ? CellOf(total.extreme) : std::string("-");
 }
 
-std::string TotalTable(const Query& query, const QueryResult& answer) {
-  if (!query.select.by) {
-    return ResultOf(answer.verb, answer.totals.front()) + "\n";
+std::string AggregateTable(const Query& query, const QueryResult& answer) {
+  if (!query.select.group_by) {
+    return AggregateText(answer.verb, answer.aggregates.front()) + "\n";
   }
   std::string result(query::kVerbs[std::size_t(answer.verb)]);
   if (answer.verb != Verb::kCount) {
-    absl::StrAppend(&result, " ", query::ToText(query.select.of));
+    absl::StrAppend(&result, " ", query::ToText(query.select.operand));
   }
-  std::vector<Cells> lines(1, {query::ToText(*query.select.by), result});
-  for (const Total& total : answer.totals) {
-    lines.push_back(
-        {total.by ? CellOf(*total.by) : "-", ResultOf(answer.verb, total)});
+  std::vector<Cells> lines(1, {query::ToText(*query.select.group_by), result});
+  for (const Aggregate& total : answer.aggregates) {
+    lines.push_back({total.group_by_value ? CellOf(*total.group_by_value) : "-",
+                     AggregateText(answer.verb, total)});
   }
   return AlignColumns(lines);
 }
@@ -109,13 +109,14 @@ std::string TotalTable(const Query& query, const QueryResult& answer) {
 std::string FooterText(std::uint64_t seed, const QueryResult& answer,
                        std::int64_t took_ns) {
   std::string text = "\n";
-  if (answer.next) {
+  if (answer.continue_after) {
     absl::StrAppend(&text, "there are more keys: continue with \"after '",
-                    CellOf(*answer.next), "'\" in the query, and --seed ",
-                    sim::SeedText(seed), "\n");
+                    CellOf(*answer.continue_after),
+                    "'\" in the query, and --seed ", sim::SeedText(seed), "\n");
   }
   std::uint64_t texts = 0;
-  for (const Total& total : answer.totals) texts += total.texts;
+  for (const Aggregate& total : answer.aggregates)
+    texts += total.non_numeric_count;
   if (texts > 0) {
     absl::StrAppend(&text, "not in the sum: ", sim::CountText(texts),
                     texts == 1 ? " value that is not a number\n"
@@ -128,7 +129,7 @@ std::string FooterText(std::uint64_t seed, const QueryResult& answer,
                   "\n");
   for (const query::GroupResult& group : answer.groups) {
     absl::StrAppend(&text, "  group ", group.group.value(),
-                    ": as of log entry ", group.at.index.value(),
+                    ": as of log entry ", group.read_position.index.value(),
                     ", served by ", NodeName(group.node), "\n");
   }
   return text;
@@ -145,8 +146,8 @@ std::string QueryResultText(std::uint64_t seed, const Query& query,
     }
     return text;
   }
-  text =
-      answer.verb == Verb::kScan ? RowTable(answer) : TotalTable(query, answer);
+  text = answer.verb == Verb::kScan ? RowTable(answer)
+                                    : AggregateTable(query, answer);
   return text + FooterText(seed, answer, took_ns);
 }
 
@@ -172,11 +173,11 @@ std::string QueryResultJson(const std::string& scenario, std::uint64_t seed,
     json.End();
   }
   json.End().Key("next");
-  answer.next ? json.String(*answer.next) : json.Null();
+  answer.continue_after ? json.String(*answer.continue_after) : json.Null();
   json.Key("totals").Array();
-  for (const Total& total : answer.totals) {
+  for (const Aggregate& total : answer.aggregates) {
     json.Object();
-    if (total.by) json.Field("by", *total.by);
+    if (total.group_by_value) json.Field("by", *total.group_by_value);
     json.Key("result");
     if (answer.verb == Verb::kCount) {
       json.Uint(total.count);
@@ -191,7 +192,7 @@ std::string QueryResultJson(const std::string& scenario, std::uint64_t seed,
   for (const query::GroupResult& group : answer.groups) {
     json.Object().Field("group", std::uint64_t{group.group.value()});
     json.Field("node", NodeName(group.node));
-    json.Field("entry", group.at.index.value()).End();
+    json.Field("entry", group.read_position.index.value()).End();
   }
   json.End().Field("examined", answer.examined).Field("pages", answer.pages);
   json.End();

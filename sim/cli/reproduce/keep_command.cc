@@ -17,7 +17,7 @@ int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
   }
   scenario->seed = ChooseSeed(options.seed, *scenario);
   const auto files = sim::KeepFailure(
-      {options.scenario, *scenario, options.known, options.output});
+      {options.scenario, *scenario, options.mark_as_known, options.output});
   if (absl::IsUnavailable(files.status()))
     return PrintToolError(files.status());
   if (!files.ok()) return PrintError(files.status().message());
@@ -27,18 +27,19 @@ int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
         .Object()
         .Field("format", "wringer-keep-1")
         .Field("files", *files)
-        .Field("known", options.known)
+        .Field("known", options.mark_as_known)
         .End();
-    Out(json + "\n");
+    PrintStdout(json + "\n");
     return sim::kHeld;
   }
   for (const std::string& file : *files)
-    Out(absl::StrCat("Wrote ", file, "\n"));
+    PrintStdout(absl::StrCat("Wrote ", file, "\n"));
   if (!options.output.empty() || common.quiet) return sim::kHeld;
-  Out(options.known ? "Fill in known.reason, check known.match, and commit it. "
-                      "`fuzz` and `sweep` then accept\nthe runs that match.\n"
-                    : "Commit it. `fuzz` and `sweep` then run it first, and "
-                      "fail until the bug is fixed.\n");
+  PrintStdout(options.mark_as_known
+                  ? "Fill in known.reason, check known.match, and commit it. "
+                    "`fuzz` and `sweep` then accept\nthe runs that match.\n"
+                  : "Commit it. `fuzz` and `sweep` then run it first, and "
+                    "fail until the bug is fixed.\n");
   return sim::kHeld;
 }
 

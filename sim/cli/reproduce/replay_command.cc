@@ -61,7 +61,7 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
       "--stop-at", stop,
       "--color",   "never"};
   sim::AppendSetFlags(options.settings, &words);
-  if (!options.expect) words.push_back("--no-expect");
+  if (!options.use_expectations) words.push_back("--no-expect");
   std::vector<char*> args;
   for (std::string& word : words) args.push_back(word.data());
   args.push_back(nullptr);
@@ -75,8 +75,8 @@ int StartDebugger(const sim::Scenario& scenario, const RunOptionsCli& options,
 // decides whether the run is the same.
 void WarnIfBuildDiffers(const sim::CapsuleSpec& capsule) {
   if (capsule.build == sim::BuildLine()) return;
-  Err(absl::StrCat("warning: the capsule is from ", capsule.build, ", this is ",
-                   sim::BuildLine(), "\n"));
+  PrintStderr(absl::StrCat("warning: the capsule is from ", capsule.build,
+                           ", this is ", sim::BuildLine(), "\n"));
 }
 
 // Returns true if the capsule's run has used other files or another machine.
@@ -85,7 +85,7 @@ bool WarnIfHostDiffers(const sim::Scenario& capsule) {
   if (host == nullptr) return false;
   const std::vector<std::string> changes = host->HostChanges(capsule);
   for (const std::string& change : changes) {
-    Err(absl::StrCat("warning: ", change, "\n"));
+    PrintStderr(absl::StrCat("warning: ", change, "\n"));
   }
   return !changes.empty();
 }
@@ -99,8 +99,8 @@ void ListExposedPaths(const sim::Scenario& scenario) {
     absl::StrAppend(&paths, " ", ShellQuoted(reports::PrintableText(path)));
   }
   if (paths.empty()) return;
-  Err(absl::StrCat("note: the programs can read these host paths:", paths,
-                   "\n"));
+  PrintStderr(absl::StrCat(
+      "note: the programs can read these host paths:", paths, "\n"));
 }
 
 // Returns kHeld if the run is the same as the capsule's run. Otherwise prints
@@ -116,7 +116,7 @@ int CompareWithCapsule(const CommonOptions& common, const sim::FinishedRun& run,
         "use the original capsule, because this one was changed by hand");
   }
   // With --json, stdout is reserved for the document.
-  const auto say = common.json ? Err : Out;
+  const auto say = common.json ? PrintStderr : PrintStdout;
   if (difference->empty()) {
     if (common.verbose > 0) say("  the run matches its capsule\n");
     return sim::kHeld;
@@ -135,7 +135,8 @@ int CompareWithCapsule(const CommonOptions& common, const sim::FinishedRun& run,
 // Prints an error and returns false if the file seems to be a truncated
 // capsule: faults or operations are missing, or the last table, [capsule], is
 // missing and --seed was not given. --force skips the check.
-bool IsWhole(const sim::Scenario& scenario, const RunOptionsCli& options) {
+bool CheckNotTruncated(const sim::Scenario& scenario,
+                       const RunOptionsCli& options) {
   if (options.force) return true;
   if (scenario.capsule) {
     const absl::Status whole = sim::CheckCapsuleIsComplete(scenario);
@@ -172,9 +173,9 @@ std::string DirectoryOfReport(const std::string& path) {
 int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto scenario = LoadOrPrintError(common, options.scenario, options.settings);
   if (!scenario) return sim::kUsage;
-  if (!options.expect) IgnoreExpectations(&*scenario);
+  if (!options.use_expectations) IgnoreExpectations(&*scenario);
   const std::uint64_t seed = ChooseSeed(options.seed, *scenario);
-  if (options.twice) {
+  if (options.compare_two_runs) {
     ListExposedPaths(*scenario);
     return CompareTwoRuns(common, options.scenario, *scenario, seed);
   }
@@ -198,7 +199,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
     if (!at) return sim::kUsage;
     run->run_observers.push_back(&stop.emplace(*at, *scenario));
   }
-  if (!IsWhole(*scenario, options)) return sim::kUsage;
+  if (!CheckNotTruncated(*scenario, options)) return sim::kUsage;
   PrintRunHeader(common, options.scenario, *scenario, seed);
   ListExposedPaths(*scenario);
   if (checked) WarnIfBuildDiffers(*scenario->capsule);
@@ -209,7 +210,7 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
       debugs ? sim::WallLimit::kNone : sim::WallLimit::kOfScenario);
   if (!finished || debugger_failed) return sim::kUsage;
   if (has_guests && !options.stop_at.empty() &&
-      finished->result.end != sim::RunEnd::kStopped) {
+      finished->result.end_reason != sim::RunEnd::kStopped) {
     PrintWarning("the run ended before --stop-at " + options.stop_at);
   }
   if (checked) {
@@ -217,21 +218,24 @@ int ReplayScenario(const CommonOptions& common, const RunOptionsCli& options) {
         CompareWithCapsule(common, *finished, options.force, other_host);
     if (code != sim::kHeld) return code;
   }
-  const bool is_saved_run = checked && options.expect && finished->whole() &&
+  const bool is_saved_run = checked && options.use_expectations &&
+                            finished->ran_to_end() &&
                             absl::StrFormat("%016x", finished->result.digest) ==
                                 scenario->capsule->digest;
-  if (is_saved_run && !finished->verdict.Shows(scenario->capsule->violation) &&
-      scenario->capsule->violation != sim::kNotSeen) {
+  if (is_saved_run &&
+      !finished->verdict.HasViolation(scenario->capsule->violation) &&
+      scenario->capsule->violation != sim::kViolationNotSeen) {
     PrintWarning(absl::StrCat("the same run no longer shows ",
                               scenario->capsule->violation));
   }
   // A trace is read for one run, so experiments would only make the user wait.
   return PrintAndSaveRun(
       common, options, *finished,
-      {.subject = options.scenario,
-       .replay = run->replay_line,
+      {.scenario_path = options.scenario,
+       .replay_command = run->replay_line,
        .find_causes = !debugs && !run->trace_sink,
-       .saved = is_saved_run ? DirectoryOfReport(options.scenario) : ""});
+       .saved_directory =
+           is_saved_run ? DirectoryOfReport(options.scenario) : ""});
 }
 
 }  // namespace wringer::cli

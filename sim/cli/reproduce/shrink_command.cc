@@ -62,13 +62,13 @@ class ShrinkCommand {
                 const ChosenRun& run)
       : common_(common),
         options_(options),
-        input_(run.subject),
+        input_(run.scenario_path),
         recorded_(run.scenario.capsule ? run.scenario.capsule->signature
                                        : std::nullopt),
         status_(common, StatusLine::kEveryHalfMinute),
-        deadline_ns_(options.real_ns.value_or(kShrinkBudget)),
+        deadline_ns_(options.time_budget_ns.value_or(kShrinkBudget)),
         shrinker_(
-            run.scenario, run.subject,
+            run.scenario, run.scenario_path,
             {.workers = options.workers > 0 ? options.workers : sim::Cores(),
              .tick = [this](std::uint64_t runs) { return Tick(runs); }}) {}
 
@@ -88,26 +88,26 @@ class ShrinkCommand {
     if (const auto error = shrinker_.Shrink(
             [this](const sim::PassReport& pass) { PrintPass(pass); }))
       return Fail(*error);
-    if (shrinker_.lost_script()) {
+    if (shrinker_.needs_random_operations()) {
       PrintWarning(
           "the failure does not occur when the scenario lists each operation "
           "of the run, so only whole clients were removed; please report this "
           "as a bug");
     }
     deadline_ns_ = status_.elapsed_ns() + kValueProbeBudget;
-    const std::vector<Slice> dropped =
-        shrinker_.Examine(options_.probe && interrupted == 0);
+    const std::vector<Slice> dropped = shrinker_.AnalyzeShrunkRun(
+        options_.probe_sensitivity && interrupted == 0);
     status_.Clear();
     if (!dropped.empty())
-      Err(absl::StrCat("note: the shrunk scenario cannot test expect.",
-                       absl::StrJoin(dropped, ", expect."), "\n"));
+      PrintStderr(absl::StrCat("note: the shrunk scenario cannot test expect.",
+                               absl::StrJoin(dropped, ", expect."), "\n"));
     const absl::Status written = Write();
     if (!written.ok()) return PrintError(written.message());
     const std::optional<sim::ShrinkError> error =
-        shrinker_.Verify(OutputPath());
+        shrinker_.VerifyRegressionFile(OutputPath());
     status_.Clear();
     if (error) PrintError(error->message, error->help);
-    Out(common_.json ? ResultJson(!error) : ResultText(!error));
+    PrintStdout(common_.json ? ResultJson(!error) : ResultText(!error));
     return interrupted != 0 ? sim::kInterrupted
            : error          ? error->code
                             : sim::kHeld;
@@ -115,7 +115,7 @@ class ShrinkCommand {
 
  private:
   bool Tick(std::uint64_t runs) {
-    if (status_.Due()) {
+    if (status_.IsRedrawDue()) {
       status_.Show(absl::StrCat(
           "  ",
           has_failure_ ? SizeText(sim::SizeOf(shrinker_.best())) + "   " : "",
@@ -128,7 +128,7 @@ class ShrinkCommand {
 
   void PrintProgress(const std::string& text) {
     status_.Clear();
-    if (!common_.json && !common_.quiet) Out(text);
+    if (!common_.json && !common_.quiet) PrintStdout(text);
   }
 
   void PrintPass(const sim::PassReport& pass) {
@@ -154,8 +154,9 @@ class ShrinkCommand {
   std::string OutputPath() const {
     if (!options_.output.empty()) return options_.output;
     if (is_finding()) return (input_.parent_path() / "min.toml").string();
-    return absl::StrCat(common_.out, "/", input_.stem().string(), "-",
-                        sim::FingerprintOf(shrinker_.signature()), ".toml");
+    return absl::StrCat(common_.output_directory, "/", input_.stem().string(),
+                        "-", sim::FingerprintOf(shrinker_.signature()),
+                        ".toml");
   }
 
   // Makes the directory of the output. Prints an error and returns false if the
@@ -193,15 +194,16 @@ class ShrinkCommand {
     const std::string directory = InputDirectory();
     return shrinker_.UpdateFinding(
         {directory, input_.string(),
-         ReplayLine(common_, sim::FailureName(shrinker_.signature()),
-                    directory)});
+         ReplayCommandLine(common_, sim::FailureName(shrinker_.signature()),
+                           directory)});
   }
 
   std::string ResultText(bool verified) const {
-    const sim::ShrinkStory story = shrinker_.story();
+    const sim::ShrinkReport story = shrinker_.story();
     const bool complete = story.shrunk.complete;
     return absl::StrCat("  shrunk to ", SizeText(story.shrunk.after), "\n\n",
-                        NeededText(story), "\n", NotNeededText(story), "\n",
+                        NeededStepsText(story), "\n", NotNeededText(story),
+                        "\n",
                         interrupted != 0 ? "INTERRUPTED   after "
                         : complete       ? "Done in "
                                          : "Stopped early after ",
@@ -251,7 +253,7 @@ int ShrinkScenario(const CommonOptions& common,
                           options.settings, options.seed);
   if (!chosen) return sim::kUsage;
   chosen->scenario.seed = chosen->seed;
-  if (!common.json) PrintHeader(common, chosen->subject, chosen->seed);
+  if (!common.json) PrintHeader(common, chosen->scenario_path, chosen->seed);
   return ShrinkCommand(common, options, *chosen).Run();
 }
 

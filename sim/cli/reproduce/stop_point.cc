@@ -26,10 +26,11 @@ void StopPoint::Attach(const sim::World* world, const sim::NodeAccess& access) {
 void StopPoint::AfterEvent(const sim::EventRecord& event) {
   const Nanos at = event.at - world_->scenario_start();
   // A time means the scenario's clock, which starts after the preload.
-  const bool early = at < at_ || (preloads_ && world_->scenario_start() == 0);
-  if (event.number < event_ || (event_ == 0 && early)) return;
-  now_ = event;
-  now_.at = at;
+  const bool early =
+      at < stop_time_ || (has_preload_ && world_->scenario_start() == 0);
+  if (event.number < stop_event_ || (stop_event_ == 0 && early)) return;
+  current_event_ = event;
+  current_event_.at = at;
   // `continue` goes on to the next breakpoint, unless the debugger asks for
   // another event.
   set_event(std::numeric_limits<std::uint64_t>::max());
@@ -38,7 +39,7 @@ void StopPoint::AfterEvent(const sim::EventRecord& event) {
 
 void StopPoint::PrintNodes() const {
   for (const NodeId node : nodes_)
-    Out(absl::StrCat("  ", sim::NodeStateText(node, access_), "\n"));
+    PrintStdout(absl::StrCat("  ", sim::NodeStateText(node, access_), "\n"));
 }
 
 void StopPoint::ListFibers(NodeId only) {
@@ -56,14 +57,15 @@ void StopPoint::ListFibers(NodeId only) {
 
 void StopPoint::PrintFiber(std::size_t i) const {
   if (i >= fibers_.size()) return;
-  Out(absl::StrCat("#", i, "  ", NodeName(fiber_nodes_[i]), "  ",
-                   fibers_[i].name, "  (", fibers_[i].waits, ")\n"));
+  PrintStdout(absl::StrCat("#", i, "  ", NodeName(fiber_nodes_[i]), "  ",
+                           fibers_[i].name, "  (", fibers_[i].wait_state,
+                           ")\n"));
 }
 
 }  // namespace wringer::cli
 
-using wringer::cli::AsStopPoint;  // NOLINT: the functions below have no
-                                  // namespace
+// NOLINT: the functions below have no namespace.
+using wringer::cli::AsStopPoint;
 
 [[gnu::noinline]] void WringerStopHere(void* stop) {
   // Nothing to do; the debugger's breakpoint is here.
@@ -71,16 +73,16 @@ using wringer::cli::AsStopPoint;  // NOLINT: the functions below have no
 }
 
 [[gnu::used]] void WringerStopNext(void* stop, std::uint64_t event) {
-  AsStopPoint(stop)->set_event(event == 0 ? AsStopPoint(stop)->now().number + 1
-                                          : event);
+  AsStopPoint(stop)->set_event(
+      event == 0 ? AsStopPoint(stop)->current_event().number + 1 : event);
 }
 
 [[gnu::used]] std::uint64_t WringerEventNow(void* stop) {
-  return AsStopPoint(stop)->now().number;
+  return AsStopPoint(stop)->current_event().number;
 }
 
 [[gnu::used]] std::int64_t WringerTimeNow(void* stop) {
-  return AsStopPoint(stop)->now().at;
+  return AsStopPoint(stop)->current_event().at;
 }
 
 [[gnu::used]] void WringerPrintNodes(void* stop) {

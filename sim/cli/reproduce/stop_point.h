@@ -26,19 +26,19 @@ class StopPoint final : public sim::RunObserver {
  public:
   StopPoint(const StopAt& stop, const sim::Scenario& scenario)
       : nodes_(sim::DescribedNodes(scenario)),
-        preloads_(scenario.workload.preload),
-        event_(stop.event),
-        at_(stop.time) {}
+        has_preload_(scenario.workload.preload),
+        stop_event_(stop.event),
+        stop_time_(stop.time) {}
 
   void Attach(const sim::World* world, const sim::NodeAccess& access) override;
   void AfterEvent(const sim::EventRecord& event) override;
 
   // ---- for the debugger ----
   void set_event(std::uint64_t event) {
-    event_ = event;
-    at_ = sim::kNever;
+    stop_event_ = event;
+    stop_time_ = sim::kNever;
   }
-  const sim::EventRecord& now() const { return now_; }
+  const sim::EventRecord& current_event() const { return current_event_; }
   void PrintNodes() const;
   void ListFibers(NodeId only);
   const std::vector<sim::FiberInfo>& fibers() const { return fibers_; }
@@ -46,12 +46,12 @@ class StopPoint final : public sim::RunObserver {
 
  private:
   std::vector<NodeId> nodes_;
-  bool preloads_;
-  std::uint64_t event_ = 0;  // 0: stop by time
-  Nanos at_ = sim::kNever;
+  bool has_preload_;
+  std::uint64_t stop_event_ = 0;  // 0: stop by time
+  Nanos stop_time_ = sim::kNever;
   const sim::World* world_ = nullptr;
   sim::NodeAccess access_;
-  sim::EventRecord now_;
+  sim::EventRecord current_event_;
   std::vector<sim::FiberInfo> fibers_;
   std::vector<NodeId> fiber_nodes_;
 };

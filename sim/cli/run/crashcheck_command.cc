@@ -30,7 +30,7 @@ bool AllOptionsApply(const CrashcheckOptions& options) {
   const bool scenario = !options.scenario.empty();
   const auto others = scenario ? absl::MakeConstSpan(kEngineOnlyOptions)
                                : absl::MakeConstSpan(kScenarioOnlyOptions);
-  for (const std::string& given : options.given) {
+  for (const std::string& given : options.given_options) {
     if (absl::c_linear_search(kProgramOnlyOptions, given)) {
       PrintError(absl::StrCat(given, " applies only to a program"),
                  "a program is tested with --run COMMAND --verify COMMAND");
@@ -70,7 +70,7 @@ std::optional<sim::StorageCheckOptions> ToStorageCheckOptions(
   check.file_system = options.file_system;
   check.seed = options.seed.value_or(check.seed);
   check.operations = options.operations;
-  check.states = options.states;
+  check.states_per_point = options.states;
   for (const std::string& name : options.mutants) {
     const std::optional<Mutant> mutant = FindMutant(name);
     if (!mutant) {
@@ -80,26 +80,27 @@ std::optional<sim::StorageCheckOptions> ToStorageCheckOptions(
     }
     check.mutants.push_back(*mutant);
   }
-  if (options.only.empty()) return check;
-  const auto path = sim::ParseCrashPath(options.only);
+  if (options.only_case.empty()) return check;
+  const auto path = sim::ParseCrashPath(options.only_case);
   if (!path) {
-    PrintError(absl::StrCat("invalid case \"", options.only, "\""),
+    PrintError(absl::StrCat("invalid case \"", options.only_case, "\""),
                "give POINT.STATE, such as 17.5, or 17.5/3.1 for a crash during "
                "recovery");
     return std::nullopt;
   }
-  check.only = *path;
+  check.only_case = *path;
   return check;
 }
 
 // The command that repeats a single case.
-std::string RepeatLine(const CrashcheckOptions& options,
-                       const sim::StorageCheckOptions& check,
-                       const sim::CrashPath& path) {
+std::string ReplayCaseCommand(const CrashcheckOptions& options,
+                              const sim::StorageCheckOptions& check,
+                              const sim::CrashPath& path) {
   std::string line = absl::StrCat(
       ShellQuoted(sim::ProgramName()), " crashcheck --engine ", options.engine,
       " --file-system ", options.file_system, " --ops ", check.operations,
-      " --states ", check.states, " --seed ", sim::SeedText(check.seed));
+      " --states ", check.states_per_point, " --seed ",
+      sim::SeedText(check.seed));
   for (const std::string& mutant : options.mutants) {
     absl::StrAppend(&line, " --mutant ", mutant);
   }
@@ -107,9 +108,9 @@ std::string RepeatLine(const CrashcheckOptions& options,
 }
 
 std::string CountLine(const sim::StorageCheckResult& result) {
-  return absl::StrCat(sim::Plural(result.count.points, "crash point"), ", ",
-                      sim::Plural(result.count.states, "distinct state"), ", ",
-                      result.violation ? 1 : 0,
+  return absl::StrCat(sim::Plural(result.count.crash_points, "crash point"),
+                      ", ", sim::Plural(result.count.states, "distinct state"),
+                      ", ", result.violation ? 1 : 0,
                       result.violation ? " violation" : " violations");
 }
 
@@ -122,11 +123,12 @@ std::string ScopeLines(const sim::StorageCheckOptions& check,
                     sim::Plural(count.recovery_points, "more crash point"),
                     " during recovery\n");
   }
-  if (count.sampled > 0) {
+  if (count.sampled_crash_points > 0) {
     absl::StrAppend(
-        &text, "       sampled: ", sim::CountText(count.sampled), " of ",
-        sim::Plural(count.points + count.recovery_points, "crash point"),
-        " had more than ", sim::Plural(check.states, "state"),
+        &text, "       sampled: ", sim::CountText(count.sampled_crash_points),
+        " of ",
+        sim::Plural(count.crash_points + count.recovery_points, "crash point"),
+        " had more than ", sim::Plural(check.states_per_point, "state"),
         "; --states raises the limit\n");
   }
   return text;
@@ -143,12 +145,12 @@ std::string PassText(const Style& style, const sim::StorageCheckOptions& check,
                      const sim::StorageCheckResult& result) {
   std::string text =
       absl::StrCat(CountLine(result), "\n", ScopeLines(check, result.count));
-  if (result.unreached.empty()) {
+  if (result.unreached_mutants.empty()) {
     return absl::StrCat(style.Colorize(Color::kGood, "PASS"), "   ", text);
   }
   return absl::StrCat(style.Colorize(Color::kWarn, "INCONCLUSIVE"), "   ", text,
                       "       the planted bug was never executed: ",
-                      MutantNames(result.unreached), "\n");
+                      MutantNames(result.unreached_mutants), "\n");
 }
 
 void AppendChangeList(Slice title, const std::vector<std::string>& pieces,
@@ -187,13 +189,14 @@ std::string CheckJson(const CrashcheckOptions& options,
   json.Field("journal", check.engine.journal);
   json.Field("file_system", check.file_system);
   json.Field("seed", sim::SeedText(check.seed));
-  json.Field("passed", !result.violation && result.unreached.empty());
-  json.Field("crash_points", result.count.points);
+  json.Field("passed", !result.violation && result.unreached_mutants.empty());
+  json.Field("crash_points", result.count.crash_points);
   json.Field("recovery_crash_points", result.count.recovery_points);
   json.Field("distinct_states", result.count.states);
-  json.Field("sampled_crash_points", result.count.sampled);
+  json.Field("sampled_crash_points", result.count.sampled_crash_points);
   json.Key("unreached_mutants").Array();
-  for (const Mutant mutant : result.unreached) json.String(Info(mutant).name);
+  for (const Mutant mutant : result.unreached_mutants)
+    json.String(Info(mutant).name);
   json.End();
   json.Key("violations").Array();
   if (result.violation) {
@@ -209,7 +212,7 @@ std::string CheckJson(const CrashcheckOptions& options,
       json.End();
     }
     json.End();
-    json.Field("repeat", RepeatLine(options, check, violation.path));
+    json.Field("repeat", ReplayCaseCommand(options, check, violation.path));
     json.End();
   }
   json.End().End();
@@ -225,34 +228,35 @@ int Crashcheck(const CommonOptions& common, const CrashcheckOptions& options) {
   if (!check) return sim::kUsage;
   StatusLine status(common);
   const auto progress = [&](const sim::StorageCheckCount& count) {
-    if (!status.Due()) return;
-    status.Show(absl::StrCat(sim::Plural(count.points, "crash point"), ", ",
+    if (!status.IsRedrawDue()) return;
+    status.Show(absl::StrCat(sim::Plural(count.crash_points, "crash point"),
+                             ", ",
                              sim::Plural(count.states, "distinct state")));
   };
   const auto result = sim::CheckStorage(*check, progress);
   status.Clear();
   if (!result.ok()) return PrintError(result.status().message());
-  const int code = result->violation           ? sim::kFinding
-                   : result->unreached.empty() ? sim::kHeld
-                                               : sim::kInconclusive;
+  const int code = result->violation                   ? sim::kFinding
+                   : result->unreached_mutants.empty() ? sim::kHeld
+                                                       : sim::kInconclusive;
   if (common.json) {
-    Out(CheckJson(options, *check, *result));
+    PrintStdout(CheckJson(options, *check, *result));
     return code;
   }
   const Style style = StyleFor(common, STDOUT_FILENO);
   if (!common.quiet) {
-    Out(absl::StrCat(sim::BuildLine(), "   ", options.engine, ", ",
-                     options.file_system, "   seed ",
-                     sim::SeedText(check->seed), "\n"));
+    PrintStdout(absl::StrCat(sim::BuildLine(), "   ", options.engine, ", ",
+                             options.file_system, "   seed ",
+                             sim::SeedText(check->seed), "\n"));
   }
   if (!result->violation) {
-    if (!common.quiet) Out(PassText(style, *check, *result));
+    if (!common.quiet) PrintStdout(PassText(style, *check, *result));
     return code;
   }
-  Out(absl::StrCat(
+  PrintStdout(absl::StrCat(
       style.Colorize(Color::kBad, "FAIL"), "   ", CountLine(*result), "\n",
       ViolationText(style, *result->violation), "\n  to reproduce:\n    ",
-      RepeatLine(options, *check, result->violation->path), "\n"));
+      ReplayCaseCommand(options, *check, result->violation->path), "\n"));
   return code;
 }
 

@@ -36,9 +36,9 @@ using reports::Style;
 using sim::CrashCounts;
 
 std::string CountLine(const CrashCounts& counts, bool failed) {
-  return absl::StrCat(sim::Plural(counts.points, "crash point"), ", ",
-                      sim::Plural(counts.states, "distinct state"), ", ",
-                      failed ? "1 violation" : "0 violations");
+  return absl::StrCat(sim::Plural(counts.crash_points, "crash point"), ", ",
+                      sim::Plural(counts.distinct_states, "distinct state"),
+                      ", ", failed ? "1 violation" : "0 violations");
 }
 
 // Says what was not tried or not decided.
@@ -49,22 +49,22 @@ std::string ScopeLines(const CrashCounts& counts) {
                     sim::Plural(counts.recovery_points, "more crash point"),
                     " during recovery\n");
   }
-  if (counts.points < counts.changes) {
+  if (counts.crash_points < counts.disk_changes) {
     absl::StrAppend(&text, "       sampled: the disks changed ",
-                    sim::Plural(counts.changes, "time"), "\n");
+                    sim::Plural(counts.disk_changes, "time"), "\n");
   }
-  if (counts.untried > 0) {
+  if (counts.untried_states > 0) {
+    absl::StrAppend(&text, "       not tried: ",
+                    sim::Plural(counts.untried_states, "more state"),
+                    " at these crash points; --runs raises the limit\n");
+  }
+  if (counts.undecided_runs > 0) {
     absl::StrAppend(
-        &text, "       not tried: ", sim::Plural(counts.untried, "more state"),
-        " at these crash points; --runs raises the limit\n");
+        &text, "       inconclusive: ", sim::CountText(counts.undecided_runs),
+        " of ", sim::Plural(counts.runs, "run"), "; ", counts.undecided_reason,
+        "\n");
   }
-  if (counts.undecided > 0) {
-    absl::StrAppend(&text,
-                    "       inconclusive: ", sim::CountText(counts.undecided),
-                    " of ", sim::Plural(counts.runs, "run"), "; ",
-                    counts.undecided_reason, "\n");
-  }
-  for (const Mutant mutant : counts.unreached) {
+  for (const Mutant mutant : counts.unreached_mutants) {
     absl::StrAppend(&text, "       the planted bug was never executed: ",
                     Info(mutant).name, "\n");
   }
@@ -81,18 +81,19 @@ std::string SweepJson(const CrashcheckOptions& options, std::uint64_t seed,
   json.Field("scenario", options.scenario);
   json.Field("seed", sim::SeedText(seed));
   json.Field("passed", !failed && counts.conclusive());
-  json.Field("disk_changes", counts.changes);
-  json.Field("crash_points", counts.points);
+  json.Field("disk_changes", counts.disk_changes);
+  json.Field("crash_points", counts.crash_points);
   json.Field("recovery_crash_points", counts.recovery_points);
-  json.Field("distinct_states", counts.states);
-  json.Field("untried_states", counts.untried);
-  json.Field("inconclusive_runs", counts.undecided);
+  json.Field("distinct_states", counts.distinct_states);
+  json.Field("untried_states", counts.untried_states);
+  json.Field("inconclusive_runs", counts.undecided_runs);
   json.Key("unreached_mutants").Array();
-  for (const Mutant mutant : counts.unreached) json.String(Info(mutant).name);
+  for (const Mutant mutant : counts.unreached_mutants)
+    json.String(Info(mutant).name);
   json.End();
   json.Key("violations").Array();
   if (failed) {
-    const sim::Violation& violation = *failed->verdict.failing();
+    const sim::Violation& violation = *failed->verdict.failing_violation();
     json.Object().Field("id", violation.id);
     json.Field("what", SummaryOf(failed->judged(), violation));
     json.Field("repeat", replay).End();
@@ -125,19 +126,19 @@ int CrashcheckScenario(const CommonOptions& common,
   if (!common.json && !common.quiet) {
     PrintHeader(common, options.scenario, seed);
   }
-  const std::vector<Slice> stated = sim::StatedKeys(scenario->expect);
+  const std::vector<Slice> stated = sim::NonDefaultExpectKeys(scenario->expect);
   scenario->expect = sim::GuaranteesOnly(scenario->expect);
   scenario->expect.staleness.reset();
   WarnOfDroppedExpectations(stated, scenario->expect,
                             "crashcheck does not judge");
   StatusLine status(common);
   const auto show = [&status](const CrashCounts& counts) {
-    if (status.Due()) status.Show(CountLine(counts, false));
+    if (status.IsRedrawDue()) status.Show(CountLine(counts, false));
   };
   const auto sweep = sim::SweepCrashPoints(*scenario, {seed, runs, show});
   status.Clear();
   if (!sweep.ok()) return PrintError(sweep.status().message());
-  const std::optional<sim::FinishedRun>& failed = sweep->failed;
+  const std::optional<sim::FinishedRun>& failed = sweep->failed_run;
   const int code = failed                       ? sim::kFinding
                    : sweep->counts.conclusive() ? sim::kHeld
                                                 : sim::kInconclusive;
@@ -145,26 +146,27 @@ int CrashcheckScenario(const CommonOptions& common,
     const auto saved =
         failed ? SaveWithProgress(common, *failed, options.scenario, {})
                : std::nullopt;
-    Out(SweepJson(options, seed, sweep->counts, failed,
-                  saved ? saved->report.replay : ""));
+    PrintStdout(SweepJson(options, seed, sweep->counts, failed,
+                          saved ? saved->report.replay : ""));
     return code;
   }
   if (!failed) {
     if (common.quiet) return code;
-    Out(absl::StrCat(code == sim::kHeld
-                         ? style.Colorize(Color::kGood, "PASS")
-                         : style.Colorize(Color::kWarn, "INCONCLUSIVE"),
-                     "   ", CountLine(sweep->counts, false), "\n",
-                     ScopeLines(sweep->counts)));
+    PrintStdout(absl::StrCat(code == sim::kHeld
+                                 ? style.Colorize(Color::kGood, "PASS")
+                                 : style.Colorize(Color::kWarn, "INCONCLUSIVE"),
+                             "   ", CountLine(sweep->counts, false), "\n",
+                             ScopeLines(sweep->counts)));
     return code;
   }
-  Out(sweep->counts.points == 0 ? "The scenario fails without a power loss.\n"
-                                : CountLine(sweep->counts, true) + "\n");
+  PrintStdout(sweep->counts.crash_points == 0
+                  ? "The scenario fails without a power loss.\n"
+                  : CountLine(sweep->counts, true) + "\n");
   RunOptionsCli run;
-  run.ledger = true;
+  run.list_all_faults = true;
   return PrintAndSaveRun(
       common, run, *failed,
-      {.subject = options.scenario, .replay = "", .save = true});
+      {.scenario_path = options.scenario, .replay_command = "", .save = true});
 }
 
 }  // namespace wringer::cli

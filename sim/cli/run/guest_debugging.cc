@@ -89,7 +89,7 @@ bool RunGdb(const sim::StoppedNode& node) {
 constexpr int kCannotEnterExitCode = 125;
 
 // Waits for a child, and returns false if it could not enter the node.
-bool HasEntered(pid_t child) {
+bool ChildEnteredNode(pid_t child) {
   int status = 0;
   while (child > 0 && ::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
@@ -122,7 +122,7 @@ bool EnterNode(int host_pid) {
 [[noreturn]] void ExecNodeShell(int host_pid, char** environment) {
   if (!EnterNode(host_pid)) ::_exit(kCannotEnterExitCode);
   if (const pid_t shell = ::fork(); shell != 0) {
-    ::_exit(HasEntered(shell) ? 0 : kCannotEnterExitCode);
+    ::_exit(ChildEnteredNode(shell) ? 0 : kCannotEnterExitCode);
   }
   sigset_t none;
   ::sigemptyset(&none);
@@ -135,7 +135,7 @@ bool EnterNode(int host_pid) {
 }
 
 bool RunShell(const sim::StoppedNode& node) {
-  Out(absl::StrCat(
+  PrintStdout(absl::StrCat(
       "This shell is on ", NodeName(node.id),
       node.down ? ", which is down" : ", whose processes are stopped",
       ". `exit` ends the run.\n"));
@@ -147,7 +147,7 @@ bool RunShell(const sim::StoppedNode& node) {
   const auto on_interrupt = ::signal(SIGINT, SIG_IGN);
   const pid_t child = ::fork();
   if (child == 0) ExecNodeShell(node.host_pid, ToArgv(environment).data());
-  const bool entered = HasEntered(child);
+  const bool entered = ChildEnteredNode(child);
   ::signal(SIGINT, on_interrupt);
   if (entered) return true;
   PrintError(absl::StrCat("cannot start a shell on ", NodeName(node.id)),
@@ -162,8 +162,9 @@ std::string ShownPath(Slice path) {
 }
 
 std::string StopText(const sim::StoppedRun& run) {
-  std::string text = absl::StrCat("Stopped ", run.moment,
-                                  run.halt.empty() ? "" : ": ", run.halt, "\n");
+  std::string text = absl::StrCat("Stopped ", run.time_description,
+                                  run.halt_description.empty() ? "" : ": ",
+                                  run.halt_description, "\n");
   for (const sim::StoppedNode& node : run.nodes) {
     for (const sim::DumpedProcess& process : node.processes) {
       absl::StrAppend(&text, "  ", NodeName(node.id), " ", process.program,
@@ -180,7 +181,7 @@ std::string StopText(const sim::StoppedRun& run) {
 bool OnStop(const RunOptionsCli& options, const sim::StoppedRun& run) {
   if (run.nodes.front().down && (options.gdb || !options.shell)) {
     PrintError(absl::StrCat(options.node.empty() ? "every node" : options.node,
-                            " is down ", run.moment),
+                            " is down ", run.time_description),
                "choose another time with --stop-at, or inspect its disk with "
                "--shell");
     return false;
@@ -198,7 +199,7 @@ bool SetStop(const RunOptionsCli& options, const sim::Scenario& scenario,
     debug->stops_at_halt = !capsule ||
                            capsule->violation == Info(sim::Rule::kNoHalt).id ||
                            capsule->violation == Info(sim::Rule::kSanitizer).id;
-    if (capsule) debug->first_halt = capsule->at;
+    if (capsule) debug->ignore_halts_before = capsule->at;
     if (!debug->stops_at_halt && capsule->at > 0 && !run->until) {
       run->until = capsule->at;
     }
@@ -261,15 +262,16 @@ bool AddGuestDebugging(const CommonOptions& common,
   }
   if (StopsForDebugging(options)) {
     if (!SetStop(options, scenario, &debug, run)) return false;
-    debug.dump_directory = common.out + "/stopped";
+    debug.dump_directory = common.output_directory + "/stopped";
     RemoveOldDumps(debug.dump_directory);
-    debug.on_stop = [options, failed, say = common.json ? Err : Out](
+    debug.on_stop = [options, failed,
+                     say = common.json ? PrintStderr : PrintStdout](
                         const sim::StoppedRun& stopped) {
       say(StopText(stopped));
       *failed = !OnStop(options, stopped);
     };
   }
-  host->Debug(std::move(debug), run);
+  host->EnableDebugging(std::move(debug), run);
   return true;
 }
 

@@ -11,14 +11,15 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
   auto chosen = ChooseRun(common, "run", options.scenario, options.swarm,
                           options.settings, options.seed);
   if (!chosen) return sim::kUsage;
-  if (!options.expect) {
+  if (!options.use_expectations) {
     IgnoreExpectations(&chosen->scenario);
     const bool generated = chosen->scenario.source.generated;
     chosen->scenario.source = {};
     chosen->scenario.source.generated = generated;
   }
   const auto& [scenario, seed, subject] = *chosen;
-  if (options.twice) return CompareTwoRuns(common, subject, scenario, seed);
+  if (options.compare_two_runs)
+    return CompareTwoRuns(common, subject, scenario, seed);
   auto run = PrepareRun(common, "run", options, scenario, seed);
   if (!run || !AddGuestDebugging(common, options, scenario, &*run, nullptr)) {
     return sim::kUsage;
@@ -28,9 +29,9 @@ int RunScenario(const CommonOptions& common, const RunOptionsCli& options) {
       RunWithProgress(common, scenario, *run);
   if (!finished) return sim::kUsage;
   return PrintAndSaveRun(common, options, *finished,
-                         {.subject = subject,
-                          .replay = run->replay_line,
-                          .save = options.keep && !options.until});
+                         {.scenario_path = subject,
+                          .replay_command = run->replay_line,
+                          .save = options.save_findings && !options.until});
 }
 
 }  // namespace wringer::cli

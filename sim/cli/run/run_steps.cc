@@ -43,15 +43,15 @@ std::string HistoryText(const std::string& path,
   const std::string others = elle ? Pluralize(history.size(), "operation")
                                   : Pluralize(txns, "transaction");
   if (edn && (elle ? history.size() : txns) + scans > 0) {
-    Err(absl::StrCat(
+    PrintStderr(absl::StrCat(
         "warning: \"", path, "\" omits ", others, " and ",
         Pluralize(scans, "scan"), "; use .jsonl to include them",
         elle || txns == 0 ? "" : ", or .elle.edn for the transactions", "\n"));
   }
   if (edn && !history.exchanges().empty()) {
-    Err(absl::StrCat("warning: \"", path, "\" omits ",
-                     Pluralize(history.exchanges().size(), "operation"),
-                     " that only a .jsonl file can hold\n"));
+    PrintStderr(absl::StrCat("warning: \"", path, "\" omits ",
+                             Pluralize(history.exchanges().size(), "operation"),
+                             " that only a .jsonl file can hold\n"));
   }
   return elle  ? reports::WriteElleEdn(history)
          : edn ? reports::WriteJepsenEdn(history)
@@ -62,7 +62,7 @@ sim::RerunOptions RerunsWithProgress(StatusLine* status, std::string what,
                                      std::optional<std::uint64_t> reruns) {
   return {reruns, sim::Cores(),
           [status, what = std::move(what)](std::uint64_t runs) {
-            if (status->Due())
+            if (status->IsRedrawDue())
               status->Show(
                   absl::StrCat("  ", what, ": ", sim::Plural(runs, "rerun")));
             return true;
@@ -76,8 +76,8 @@ reports::RunReport ReportOf(const CommonOptions& common,
   const bool has_page = !options.files.html.empty();
   sim::Causes causes;
   // An experiment is a whole run, so a run that was stopped gets none.
-  const bool whole = run.result.end != sim::RunEnd::kStopped &&
-                     run.result.end != sim::RunEnd::kWallLimit;
+  const bool whole = run.result.end_reason != sim::RunEnd::kStopped &&
+                     run.result.end_reason != sim::RunEnd::kWallLimit;
   if ((find_causes || has_page) && whole && options.reruns != 0u &&
       sim::HasTargetFailure(run.verdict)) {
     StatusLine status(common);
@@ -87,7 +87,7 @@ reports::RunReport ReportOf(const CommonOptions& common,
     status.Clear();
     run.causes = &causes;
   }
-  const bool explains = whole && run.verdict.principal() != nullptr &&
+  const bool explains = whole && run.verdict.principal_violation() != nullptr &&
                         (find_causes || common.verbose > 0);
   return has_page || explains ? sim::RunReportOf(run) : sim::BriefReportOf(run);
 }
@@ -142,7 +142,7 @@ std::optional<sim::FinishedRun> RunWithProgress(const CommonOptions& common,
                                                 sim::WallLimit limit) {
   StatusLine status(common);
   const auto show = [&status, length = scenario.run.length](Nanos elapsed) {
-    if (!status.Due() || status.elapsed_ns() < kProgressDelayNs) return;
+    if (!status.IsRedrawDue() || status.elapsed_ns() < kProgressDelayNs) return;
     status.Show(absl::StrCat(
         "  ", sim::DurationText(elapsed),
         elapsed < length
@@ -169,9 +169,9 @@ int CompareTwoRuns(const CommonOptions& common, const std::string& subject,
   const absl::StatusOr<sim::RunComparison> both =
       sim::RunTwice(scenario, options);
   if (!both.ok()) return PrintError(both.status().message());
-  Out(common.json ? RunComparisonJson(subject, seed, *both)
-                  : RunComparisonText(scenario, seed, *both));
-  return both->code();
+  PrintStdout(common.json ? RunComparisonJson(subject, seed, *both)
+                          : RunComparisonText(scenario, seed, *both));
+  return both->exit_code();
 }
 
 std::optional<sim::SavedFinding> SaveWithProgress(
@@ -182,10 +182,11 @@ std::optional<sim::SavedFinding> SaveWithProgress(
   const auto save = [&]() -> absl::StatusOr<sim::SavedFinding> {
     WR_ASSIGN_OR_RETURN(
         const std::string results,
-        sim::MakeDatedDirectory(common.out, "run-" + sim::Build().commit));
+        sim::MakeDatedDirectory(common.output_directory,
+                                "run-" + sim::GetBuildInfo().commit));
     const std::string directory = absl::StrCat(results, "/findings/", name);
     sim::FindingLocation place{directory, subject,
-                               ReplayLine(common, name, directory)};
+                               ReplayCommandLine(common, name, directory)};
     place.origin.scenarios = sim::ScenariosOf(subject, run.scenario);
     const char* const work = sim::HasGeneratedFaults(run.scenario)
                                  ? "shrinking "
@@ -204,18 +205,25 @@ int PrintAndSaveRun(const CommonOptions& common, const RunOptionsCli& options,
                     const sim::FinishedRun& run,
                     const RunOutputOptions& conclusion) {
   const reports::Style style = StyleFor(common, 1);
-  const reports::RunTextOptions text{options.ledger, common.verbose > 0};
-  const sim::RunToReport printed{
-      run.scenario,      run.result,  run.verdict, conclusion.subject,
-      conclusion.replay, run.real_ns, nullptr,     conclusion.saved};
+  const reports::RunTextOptions text{options.list_all_faults,
+                                     common.verbose > 0};
+  const sim::RunToReport printed{run.scenario,
+                                 run.result,
+                                 run.verdict,
+                                 conclusion.scenario_path,
+                                 conclusion.replay_command,
+                                 run.real_ns,
+                                 nullptr,
+                                 conclusion.saved_directory};
   reports::RunReport brief = sim::BriefReportOf(printed);
   const bool has_text =
       !common.json && (!common.quiet || !run.verdict.passed());
   // The reruns take seconds, so the checks are printed first.
-  if (has_text) Out(reports::RunSummaryText(brief, text, style));
+  if (has_text) PrintStdout(reports::RunSummaryText(brief, text, style));
   std::optional<sim::SavedFinding> saved;
-  if (conclusion.save && run.verdict.failed() && run.whole())
-    saved = SaveWithProgress(common, run, conclusion.subject, options.reruns);
+  if (conclusion.save && run.verdict.failed() && run.ran_to_end())
+    saved =
+        SaveWithProgress(common, run, conclusion.scenario_path, options.reruns);
   const reports::RunReport explained =
       saved ? std::move(saved->report)
             : ReportOf(common, options, printed, conclusion.find_causes);
@@ -224,12 +232,12 @@ int PrintAndSaveRun(const CommonOptions& common, const RunOptionsCli& options,
   if (brief.failure && explained.failure)
     brief.failure->directory = explained.failure->directory;
   if (common.json) {
-    Out(reports::RunJson(brief, &explained) + "\n");
+    PrintStdout(reports::RunJson(brief, &explained) + "\n");
   } else {
-    if (has_text) Out(reports::ExplanationText(explained, text, style));
+    if (has_text) PrintStdout(reports::ExplanationText(explained, text, style));
     if (saved && !saved->divergence.empty())
-      Out(style.Colorize(reports::Color::kBad, saved->divergence));
-    Out(reports::RunFooterText(brief, style));
+      PrintStdout(style.Colorize(reports::Color::kBad, saved->divergence));
+    PrintStdout(reports::RunFooterText(brief, style));
   }
   const absl::Status written = WriteRunFiles(options, printed, explained);
   if (written.ok()) return sim::ExitCodeOf(run.verdict);

@@ -1,5 +1,5 @@
-// The steps that `run` and `replay` share: prepare a run, execute it, and print
-// it.
+// The steps that `run` and `replay_command` share: prepare a run, execute it,
+// and print it.
 #ifndef WR_SIM_CLI_RUN_RUN_STEPS_H_
 #define WR_SIM_CLI_RUN_RUN_STEPS_H_
 
@@ -45,11 +45,11 @@ std::optional<sim::SavedFinding> SaveWithProgress(
 
 // What a command prints and saves besides the verdict of its run.
 struct RunOutputOptions {
-  std::string subject;  // the scenario's path
-  std::string replay;   // the command that repeats the run
-  bool save = false;    // save a failure, with its causes
+  std::string scenario_path;   // the scenario's path
+  std::string replay_command;  // the command that repeats the run
+  bool save = false;           // save a failure, with its causes
   bool find_causes = false;
-  std::string saved{};  // the directory in which it is saved already
+  std::string saved_directory{};  // the directory in which it is saved already
 };
 
 // Prints the run, and writes the files of --html, --perfetto and --history.

@@ -76,14 +76,15 @@ bool ParseFilter(const std::vector<std::string>& words,
 
 bool AddTraceOptions(const CommonOptions& common, const RunOptionsCli& options,
                      const sim::Scenario& scenario, sim::RunOptions* run) {
-  if (!ParseFilter(options.log, TracedNodesOf(scenario), &run->trace_filter)) {
+  if (!ParseFilter(options.log_filter, TracedNodesOf(scenario),
+                   &run->trace_filter)) {
     return false;
   }
   const bool window = options.log_from || options.log_to;
-  if (options.log.empty() && !window) return true;
+  if (options.log_filter.empty() && !window) return true;
   const Nanos from = options.log_from.value_or(0);
   const Nanos to = options.log_to.value_or(INT64_MAX);
-  const auto print = common.json ? Err : Out;
+  const auto print = common.json ? PrintStderr : PrintStdout;
   run->trace_sink = [window, from, to, print](const sim::TraceLine& line) {
     if ((window && line.in_preload) || line.at < from || line.at > to) return;
     print(reports::PrintableText(sim::TraceText(line)) + "\n");

@@ -29,7 +29,7 @@ std::optional<std::vector<Mutant>> ParseMutantNames(
     const std::optional<Mutant> mutant = FindMutant(name);
     if (!mutant) {
       std::vector<Slice> known;
-      for (std::size_t i = 0; i < kAllMutants; ++i) {
+      for (std::size_t i = 0; i < kTotalMutantCount; ++i) {
         known.push_back(Info(Mutant(i)).name);
       }
       PrintError(absl::StrCat("unknown mutant \"", name, "\""),
@@ -39,7 +39,7 @@ std::optional<std::vector<Mutant>> ParseMutantNames(
     mutants.push_back(*mutant);
   }
   if (names.empty()) {
-    for (std::size_t i = 0; i < kAllMutants; ++i) {
+    for (std::size_t i = 0; i < kTotalMutantCount; ++i) {
       mutants.push_back(Mutant(i));
     }
   }
@@ -58,7 +58,7 @@ class ScoreProgress {
 
   void Update() {
     if (std::exchange(runs_, score_.runs()) != score_.runs()) ShowDetected();
-    if (!status_.Due()) return;
+    if (!status_.IsRedrawDue()) return;
     status_.Show(absl::StrCat(
         "  ", ClockText(status_.elapsed_ns()), "   ", sim::CountText(runs_),
         " runs   ", absl::c_count(shown_, true), " of ", shown_.size(),
@@ -73,14 +73,15 @@ class ScoreProgress {
       if (shown_[mutant] || !score_.board().Detected(mutant)) continue;
       shown_[mutant] = true;
       if (common_.quiet) continue;
-      const sim::MutantScore score = score_.board().Of(mutant);
+      const sim::MutantScore score = score_.board().ScoreOf(mutant);
       const reports::Style style = StyleFor(common_, STDERR_FILENO);
       status_.Clear();
-      Err(absl::StrCat(
-          "  ",
-          style.Colorize(reports::Color::kGood, style.Sign("\u2713", "+")), " ",
-          Info(score.mutant).name, "   ", score.check, " after ",
-          Pluralize(score.runs, "run"), "\n"));
+      PrintStderr(
+          absl::StrCat("  ",
+                       style.Colorize(reports::Color::kGood,
+                                      style.UnicodeOrAscii("\u2713", "+")),
+                       " ", Info(score.mutant).name, "   ", score.check,
+                       " after ", Pluralize(score.runs, "run"), "\n"));
     }
   }
 
@@ -100,10 +101,10 @@ int ScoreMutants(const CommonOptions& common,
   if (!mutants) return sim::kUsage;
   if (!LoadSwarmBase(common, "", options.settings)) return sim::kUsage;
   if (!common.json) {
-    Out(absl::StrCat(sim::BuildLine(), "   ",
-                     Pluralize(mutants->size(), "mutant"), ", up to ",
-                     Pluralize(options.runs, "run"), " each, seeds from ",
-                     sim::SeedText(options.first_seed), "\n"));
+    PrintStdout(absl::StrCat(
+        sim::BuildLine(), "   ", Pluralize(mutants->size(), "mutant"),
+        ", up to ", Pluralize(options.runs, "run"), " each, seeds from ",
+        sim::SeedText(options.first_seed), "\n"));
   }
   sim::Score score(&options, std::move(*mutants));
   // Before the workers start, so that Ctrl-C does not kill them.
@@ -115,7 +116,7 @@ int ScoreMutants(const CommonOptions& common,
       return interrupted == 0;
     });
   }
-  for (const std::uint64_t seed : score.lost()) {
+  for (const std::uint64_t seed : score.lost_seeds()) {
     PrintWarning(
         absl::StrCat("a worker was killed externally, so its run of seed ",
                      sim::SeedText(seed), " does not count"));
@@ -123,15 +124,16 @@ int ScoreMutants(const CommonOptions& common,
   const sim::ScoreBoard& board = score.board();
   const sim::ScoreVerdict verdict = score.Conclude();
   if (common.json) {
-    Out(sim::ScoreJson(board, verdict.code == sim::kHeld, score.complete()) +
+    PrintStdout(
+        sim::ScoreJson(board, verdict.code == sim::kHeld, score.complete()) +
         "\n");
   } else {
     const reports::Style style = StyleFor(common, 1);
-    Out(absl::StrCat(
+    PrintStdout(absl::StrCat(
         sim::ScoreText(board, options.settings, style),
         style.Colorize(verdict.code == sim::kHeld ? reports::Color::kGood
                                                   : reports::Color::kBad,
-                       verdict.word),
+                       verdict.label),
         verdict.why.empty() ? "" : "   ", verdict.why, "\n"));
   }
   return verdict.code;

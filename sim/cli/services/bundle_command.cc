@@ -35,16 +35,16 @@ std::string ContentsText(const sim::Scenario& capsule,
     absl::StrAppendFormat(&text, "  %9s  %s\n", SizeText(bytes), what);
   };
   StringSet listed;
-  for (const sim::GuestSpec& group : sim::Programs(capsule).guests) {
+  for (const sim::GuestSpec& group : sim::ProgramsSpecOf(capsule).guests) {
     if (group.image.empty() || !listed.insert(group.image_digest).second)
       continue;
-    add(contents.images.at(group.image_digest),
+    add(contents.image_sizes.at(group.image_digest),
         absl::StrCat("the image ", group.image, " (",
                      group.image_digest.substr(0, 19), ")"));
   }
   std::uint64_t system_files = 0;
   std::uint64_t system_bytes = 0;
-  for (const auto& [path, bytes] : contents.files) {
+  for (const auto& [path, bytes] : contents.file_sizes) {
     if (verbose || !(path.starts_with("/usr/") || path.starts_with("/lib"))) {
       add(bytes, path);
     } else {
@@ -56,9 +56,9 @@ std::string ContentsText(const sim::Scenario& capsule,
     add(system_bytes,
         Pluralize(system_files, "file") + " in /usr and /lib; -v lists them");
   }
-  if (contents.placeholders > 0) {
+  if (contents.placeholder_count > 0) {
     absl::StrAppend(&text, "  and the names, sizes and times of ",
-                    Pluralize(contents.placeholders, "file"),
+                    Pluralize(contents.placeholder_count, "file"),
                     " that the run did not open\n");
   }
   return text;
@@ -74,7 +74,7 @@ std::optional<std::string> OpenBundle(const CommonOptions&,
   if (status.ok()) {
     // Beside the bundle's files, because any of those may be a link.
     const std::string file =
-        sim::Programs(*capsule).bundle->directory + ".toml";
+        sim::ProgramsSpecOf(*capsule).bundle->directory + ".toml";
     status = sim::WriteFile(file, sim::DumpScenario(*capsule));
     if (status.ok()) return file;
   }
@@ -131,12 +131,12 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
                                    "\": ", contents.status().message()),
                       "check the free space and the permissions");
   }
-  Out(absl::StrCat("Wrote ", path, " (",
-                   SizeText(std::filesystem::file_size(path, error)),
-                   "). It contains the capsule and:\n",
-                   ContentsText(*capsule, *contents, common.verbose > 0),
-                   "Check the list and the capsule's variables for secrets "
-                   "before you share it.\n"));
+  PrintStdout(absl::StrCat(
+      "Wrote ", path, " (", SizeText(std::filesystem::file_size(path, error)),
+      "). It contains the capsule and:\n",
+      ContentsText(*capsule, *contents, common.verbose > 0),
+      "Check the list and the capsule's variables for secrets "
+      "before you share it.\n"));
   const absl::StatusOr<sim::Scenario> unpacked = sim::UnpackFailure(path);
   const absl::Status same =
       unpacked.ok() ? sim::RepeatCapsule(*unpacked, /*audit=*/false).status()
@@ -148,7 +148,7 @@ int Bundle(const CommonOptions& common, const BundleOptions& options) {
         "finding shows the first difference");
     return sim::kNotDeterministic;
   }
-  Out(
+  PrintStdout(
       absl::StrCat("Verified: with only these files, the run has the same "
                    "digest. To replay it:\n  ",
                    sim::ReplayCommand(path), "\n"));

@@ -60,10 +60,10 @@ absl::StatusOr<ComposeFiles> ResolveComposeFile(const std::string& path) {
       return absl::InvalidArgumentError(
           absl::StrCat("`", tool, " config` failed"));
     }
-    files.json = std::move(resolved.out);
-    files.all_services =
-        absl::StrSplit(call(options + " --profile '*' config --services").out,
-                       '\n', absl::SkipEmpty());
+    files.json = std::move(resolved.stdout_text);
+    files.all_services = absl::StrSplit(
+        call(options + " --profile '*' config --services").stdout_text, '\n',
+        absl::SkipEmpty());
     return files;
   }
   return absl::NotFoundError(
@@ -145,12 +145,12 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
   const absl::StatusOr<sim::ComposeScenario> scenario =
       files.ok() ? sim::ConvertCompose(
                        {.json = files->json,
-                        .original = files->original,
+                        .original_text = files->original,
                         .directory = std::filesystem::current_path(error),
                         .all_services = files->all_services,
                         .start_date = NewStartDate(),
                         .environment = EnvironmentValues(),
-                        .kind_of = KindOfHostPath})
+                        .host_path_kind = KindOfHostPath})
                  : files.status();
   if (!scenario.ok()) {
     return PrintError(absl::StrCat("cannot use \"", options.from,
@@ -173,7 +173,7 @@ int InitFromCompose(const ComposeOptions& options, const std::string& output) {
         written.message(),
         "the directory of the -o file must exist and be writable");
   }
-  Out(NextSteps(*scenario, output));
+  PrintStdout(NextSteps(*scenario, output));
   return sim::kHeld;
 }
 

@@ -56,10 +56,10 @@ int WriteStarterScenario(Slice source, const std::string& path) {
         written.message(),
         "the directory of the -o file must exist and be writable");
   }
-  Out(absl::StrCat("Wrote ", path,
-                   ". See its comments for things to try. To run it:\n  ",
-                   sim::ProgramName(), " ", ShellQuoted(path), "\n",
-                   InstallSteps(file->text)));
+  PrintStdout(absl::StrCat(
+      "Wrote ", path, ". See its comments for things to try. To run it:\n  ",
+      sim::ProgramName(), " ", ShellQuoted(path), "\n",
+      InstallSteps(file->text)));
   return sim::kHeld;
 }
 
@@ -109,7 +109,7 @@ int WriteGallery(const std::filesystem::path& directory) {
                         "give -o a directory that can be written");
     }
   }
-  Out(absl::StrCat(
+  PrintStdout(absl::StrCat(
       "Wrote ", sim::Plural(EmbeddedScenarios().size() - kept, "file"),
       " into ", (directory / "scenarios").string(),
       kept == 0 ? "" : absl::StrCat("; kept ", kept, " that were there"),
@@ -121,17 +121,18 @@ int WriteGallery(const std::filesystem::path& directory) {
 }  // namespace
 
 int Init(const CommonOptions&, const InitOptions& options) {
-  if (options.what == "gallery") return WriteGallery(options.output);
+  if (options.template_name == "gallery") return WriteGallery(options.output);
   // `init mine.toml` needs no -o.
-  const bool named = options.what.ends_with(".toml") && options.output.empty();
-  const std::string path = named                    ? options.what
+  const bool named =
+      options.template_name.ends_with(".toml") && options.output.empty();
+  const std::string path = named                    ? options.template_name
                            : options.output.empty() ? "first.toml"
                                                     : options.output;
-  if (named || options.what == "kv")
+  if (named || options.template_name == "kv")
     return WriteStarterScenario("scenarios/first.toml", path);
-  if (options.what == "programs")
+  if (options.template_name == "programs")
     return WriteStarterScenario("scenarios/programs/first.toml", path);
-  return WriteSystem(options.what, path);
+  return WriteSystem(options.template_name, path);
 }
 
 }  // namespace wringer::cli

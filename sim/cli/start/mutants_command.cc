@@ -17,8 +17,8 @@ std::string MutantsJson(const std::vector<MutantInfo>& mutants) {
   reports::JsonWriter json(&out);
   json.Object().Field("format", "wringer-mutants-1").Key("mutants").Array();
   for (const MutantInfo& one : mutants) {
-    json.Object().Field("name", one.name).Field("source", one.source);
-    json.Field("about", one.about).End();
+    json.Object().Field("name", one.name).Field("source", one.imitated_bug);
+    json.Field("about", one.description).End();
   }
   json.End().End();
   return out + "\n";
@@ -28,12 +28,13 @@ std::string MutantsText(const std::vector<MutantInfo>& mutants,
                         const reports::Style& style) {
   std::string out;
   for (const MutantInfo& one : mutants) {
-    absl::StrAppend(
-        &out, style.Colorize(reports::Color::kBold, one.name),
-        one.source == "house" ? "" : absl::StrCat("   as in ", one.source),
-        "\n");
+    absl::StrAppend(&out, style.Colorize(reports::Color::kBold, one.name),
+                    one.imitated_bug == "house"
+                        ? ""
+                        : absl::StrCat("   as in ", one.imitated_bug),
+                    "\n");
     for (const std::string& line :
-         reports::WrapLines(one.about, style.Columns() - 4)) {
+         reports::WrapLines(one.description, style.Columns() - 4)) {
       absl::StrAppend(&out, "    ", line, "\n");
     }
   }
@@ -45,22 +46,22 @@ std::string MutantsText(const std::vector<MutantInfo>& mutants,
 }  // namespace
 
 int ListMutants(const CommonOptions& common, const MutantsOptions& options) {
-  const std::string word = absl::AsciiStrToLower(options.word);
+  const std::string word = absl::AsciiStrToLower(options.filter);
   std::vector<MutantInfo> mutants;
-  for (std::size_t i = 0; i < kAllMutants; ++i) {
+  for (std::size_t i = 0; i < kTotalMutantCount; ++i) {
     const MutantInfo& one = Info(Mutant(i));
     const std::string all =
-        absl::StrCat(one.name, " ", one.source, " ", one.about);
+        absl::StrCat(one.name, " ", one.imitated_bug, " ", one.description);
     if (absl::StrContains(absl::AsciiStrToLower(all), word))
       mutants.push_back(one);
   }
   if (mutants.empty()) {
     return PrintError(
-        absl::StrCat("no planted bug mentions \"", options.word, "\""),
+        absl::StrCat("no planted bug mentions \"", options.filter, "\""),
         "omit the word to list all");
   }
-  Out(common.json ? MutantsJson(mutants)
-                  : MutantsText(mutants, StyleFor(common, 1)));
+  PrintStdout(common.json ? MutantsJson(mutants)
+                          : MutantsText(mutants, StyleFor(common, 1)));
   return sim::kHeld;
 }
 

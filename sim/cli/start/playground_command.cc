@@ -57,8 +57,8 @@ int ServePlayground(const PlaygroundOptions& options) {
   }
   const std::string port = absl::StrCat(options.port);
   const std::string address = absl::StrCat("http://127.0.0.1:", port, "/");
-  Out(absl::StrCat("Serving the playground at ", address,
-                   "   (press Ctrl-C to stop)\n"));
+  PrintStdout(absl::StrCat("Serving the playground at ", address,
+                           "   (press Ctrl-C to stop)\n"));
   // The current directory may belong to someone else, so nothing in it may run.
   // Leave it, because PATH may have a relative entry. With -I, Python imports
   // no module from its working directory or from PYTHONPATH.

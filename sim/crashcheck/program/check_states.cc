@@ -18,7 +18,8 @@ constexpr std::uint64_t kMaxParallelBytes = 32 << 20;
 
 std::uint64_t BytesWritten(const Recording& recording) {
   std::uint64_t bytes = 0;
-  for (std::size_t i = recording.setup; i < recording.operations.size(); ++i) {
+  for (std::size_t i = recording.setup_operations;
+       i < recording.operations.size(); ++i) {
     bytes += recording.operations[i].data.size();
   }
   return bytes;
@@ -41,9 +42,10 @@ class StateChecker {
   // many checks run.
   void Submit(std::size_t crash, DurableImage state,
               std::string acknowledgements) {
-    if (limits_.states > 0 && submitted_ == limits_.states)
+    if (limits_.max_states > 0 && submitted_ == limits_.max_states)
       skipped_state_ = true;
-    while (!IsOver() && running_.size() >= verifier_.limit()) WaitForOneCheck();
+    while (!IsOver() && running_.size() >= verifier_.max_parallel_checks())
+      WaitForOneCheck();
     if (IsOver()) {
       skipped_state_ = true;
       return;
@@ -61,7 +63,7 @@ class StateChecker {
 
   bool IsOver() const {
     return skipped_state_ || !status_.ok() || limits_.budget.IsOver() ||
-           (limits_.until_failure && !result_.failed.empty());
+           (limits_.stop_at_first_failure && !result_.failed.empty());
   }
 
   // Waits for the running checks. Returns true if all states were checked.
@@ -96,14 +98,14 @@ class StateChecker {
     RunningCheck& run = running_.at(crash);
     if (verdict.failed_to_start) {
       status_.Update(absl::InternalError(verdict.message));
-    } else if (!verdict.good && !run.first) {
+    } else if (!verdict.passed && !run.first) {
       // Unwatched, so that the watcher can never cause a finding.
       run.first = verdict;
       status_.Update(verifier_.Start(crash, run.state, run.acknowledgements,
                                      /*watched=*/false));
       return true;
-    } else if (verdict.good && run.first) {
-      ++(run.first->timed_out ? result_.slow : result_.flaky);
+    } else if (verdict.passed && run.first) {
+      ++(run.first->timed_out ? result_.slow_count : result_.flaky_count);
       RecordOutcome(crash, verdict);
     } else {
       verifier_.CacheOutcome(run.state, run.acknowledgements, verdict);
@@ -114,7 +116,7 @@ class StateChecker {
   }
 
   void RecordOutcome(std::size_t crash, const CheckOutcome& verdict) {
-    if (verdict.good) {
+    if (verdict.passed) {
       result_.passed.push_back(crash);
     } else {
       if (result_.failed.empty()) {
@@ -157,13 +159,13 @@ absl::StatusOr<CheckedStates> SearchAndCheck(
   CrashSearch search(recording, options);
   const auto visit = [&](std::size_t index, DurableImage state) {
     const ProgramCrash& crash = search.crashes()[index];
-    checker.Submit(
-        index,
-        WithModificationTimes(recording, crash.operation, std::move(state)),
-        acknowledgements[crash.acknowledgements]);
+    checker.Submit(index,
+                   WithModificationTimes(recording, crash.operations_done,
+                                         std::move(state)),
+                   acknowledgements[crash.acknowledgements]);
   };
   const ReadSet all = ReadSet::Everything();
-  const ReadSet& reads = limits.all_files ? all : verifier->reads();
+  const ReadSet& reads = limits.vary_unread_files ? all : verifier->reads();
   bool complete = true;
   for (std::optional<std::size_t> known; complete && known != reads.size();) {
     known = reads.size();
@@ -192,8 +194,8 @@ absl::StatusOr<CheckedStates> CheckStates(const Recording& recording,
                                           Budget budget, Verifier* verifier) {
   absl::c_stable_sort(crashes,
                       [](const ProgramCrash& a, const ProgramCrash& b) {
-                        return std::pair(a.file_system, a.operation) <
-                               std::pair(b.file_system, b.operation);
+                        return std::pair(a.file_system, a.operations_done) <
+                               std::pair(b.file_system, b.operations_done);
                       });
   StateChecker checker(recording, {.budget = budget}, verifier, {});
   CrashReplay replay(recording, options);

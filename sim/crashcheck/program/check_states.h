@@ -24,8 +24,8 @@ struct CheckedStates {
   std::vector<ProgramCrash> crashes;          // some may not have been checked
   std::vector<std::size_t> passed;            // indexes of `crashes`, sorted
   std::map<std::size_t, std::string> failed;  // the messages, by index
-  std::size_t flaky = 0;  // failed first, but passed the second check
-  std::size_t slow = 0;   // timed out first, but passed the second check
+  std::size_t flaky_count = 0;  // failed first, but passed the second check
+  std::size_t slow_count = 0;   // timed out first, but passed the second check
   SearchCoverage coverage;
   bool complete = false;  // no limit ended the search
 
@@ -37,9 +37,9 @@ struct CheckLimits {
   Budget budget{};
   // After the first failure, use only this part of the time that is left.
   int percent_after_failure = 100;
-  std::size_t states = 0;  // 0: no limit
-  bool until_failure = false;
-  bool all_files = false;  // also vary files that the check never reads
+  std::size_t max_states = 0;  // 0: no limit
+  bool stop_at_first_failure = false;
+  bool vary_unread_files = false;  // also vary files that the check never reads
 };
 
 // Searches the crash states of `recording` and checks them. If a check reads a

@@ -12,8 +12,8 @@ namespace {
 
 using Kind = FileOperation::Kind;
 
-constexpr std::size_t kTypicalPointsPerPattern = 2;
-constexpr std::size_t kMaxTypicalPoints = 200;
+constexpr std::size_t kRepresentativesPerPattern = 2;
+constexpr std::size_t kMaxRepresentativePoints = 200;
 
 // mkstemp chooses six or more letters of both cases, and digits.
 bool LooksGenerated(Slice word) {
@@ -37,22 +37,23 @@ std::string PatternOf(const std::string& path) {
 
 std::string PatternOf(const FileOperation& op) {
   return absl::StrCat(int(op.kind), " ",
-                      PatternOf(op.to.empty() ? op.path : op.to));
+                      PatternOf(op.new_path.empty() ? op.path : op.new_path));
 }
 
 RelevanceFilter::RelevanceFilter(const Recording& recording,
                                  const ReadSet& reads)
     : recording_(recording), reads_(reads) {
-  if (reads.everything()) all_visible_since_ = 0;
+  if (reads.may_read_everything()) all_visible_since_ = 0;
   absl::flat_hash_set<FileNumber> directories;
   for (std::size_t i = 0; i < recording.operations.size(); ++i) {
     const FileOperation& op = recording.operations[i];
     if (op.kind == Kind::kMakeDirectory) directories.insert(op.file);
     if (!op.changes_name()) continue;
-    for (const std::string* path : {&op.path, &op.to}) {
+    for (const std::string* path : {&op.path, &op.new_path}) {
       if (!reads.DependsOnStatus(*path)) continue;
-      status_.try_emplace(op.file, i);
-      if (reads.DependsOnBytes(*path)) bytes_.try_emplace(op.file, i);
+      metadata_visible_since_.try_emplace(op.file, i);
+      if (reads.DependsOnBytes(*path))
+        data_visible_since_.try_emplace(op.file, i);
       if (op.kind == Kind::kExchange ||
           (op.kind == Kind::kRename && directories.contains(op.file))) {
         all_visible_since_ = std::min(all_visible_since_, i);
@@ -71,10 +72,10 @@ bool RelevanceFilter::IsVisible(const VisibleSince& since, FileNumber file,
 bool RelevanceFilter::IsChangeVisible(const FileOperation& op,
                                       std::size_t done) const {
   if (!op.changes_name()) {
-    return op.path == "/" || IsVisible(status_, op.file, done);
+    return op.path == "/" || IsVisible(metadata_visible_since_, op.file, done);
   }
   return all_visible_since_ < done || reads_.DependsOnName(op.path) ||
-         (!op.to.empty() && reads_.DependsOnName(op.to));
+         (!op.new_path.empty() && reads_.DependsOnName(op.new_path));
 }
 
 bool RelevanceFilter::IsOperationRelevant(std::size_t index) const {
@@ -90,17 +91,20 @@ bool RelevanceFilter::IsOperationRelevant(std::size_t index) const {
 bool RelevanceFilter::IsUnitRelevant(const CrashUnit& unit, std::size_t index,
                                      std::size_t done) const {
   const FileOperation& op = recording_.operations[index];
-  return unit.kind == CrashUnit::Kind::kData ? IsVisible(bytes_, op.file, done)
-                                             : IsChangeVisible(op, done);
+  return unit.kind == CrashUnit::Kind::kData
+             ? IsVisible(data_visible_since_, op.file, done)
+             : IsChangeVisible(op, done);
 }
 
 std::vector<ProgramCrashPoint> FindCrashPoints(
     const Recording& recording, const RelevanceFilter& relevance) {
   std::vector<ProgramCrashPoint> moments = {
-      {.done = recording.setup, .typical = true}};
+      {.operations_done = recording.setup_operations,
+       .is_representative = true}};
   absl::flat_hash_map<std::string, std::size_t> patterns;
   std::size_t typical = 0;
-  for (std::size_t i = recording.setup; i < recording.operations.size(); ++i) {
+  for (std::size_t i = recording.setup_operations;
+       i < recording.operations.size(); ++i) {
     const FileOperation& op = recording.operations[i];
     const bool ack = op.kind == Kind::kAck;
     if (ack || op.is_sync() || op.kind == Kind::kFailedSync) {
@@ -108,16 +112,16 @@ std::vector<ProgramCrashPoint> FindCrashPoints(
     }
     if (!ack && !relevance.IsOperationRelevant(i)) continue;
     const bool is_typical =
-        typical < kMaxTypicalPoints &&
-        ++patterns[PatternOf(op)] <= kTypicalPointsPerPattern;
+        typical < kMaxRepresentativePoints &&
+        ++patterns[PatternOf(op)] <= kRepresentativesPerPattern;
     typical += is_typical;
     moments.push_back(
-        {.done = i + 1,
+        {.operations_done = i + 1,
          .acknowledgements = moments.back().acknowledgements + ack,
          .after_ack = ack,
-         .typical = is_typical});
+         .is_representative = is_typical});
   }
-  moments.back().before_sync_or_ack = moments.back().typical = true;
+  moments.back().before_sync_or_ack = moments.back().is_representative = true;
   return moments;
 }
 

@@ -30,7 +30,7 @@ class RelevanceFilter {
   // Whether operation number `index` changes something that the check reads.
   bool IsOperationRelevant(std::size_t index) const;
   // Whether the loss of `unit`, a part of operation number `index`, matters
-  // after `done` operations.
+  // after `operations_done` operations.
   bool IsUnitRelevant(const CrashUnit& unit, std::size_t index,
                       std::size_t done) const;
 
@@ -43,15 +43,15 @@ class RelevanceFilter {
 
   const Recording& recording_;
   const ReadSet& reads_;
-  VisibleSince status_;
-  VisibleSince bytes_;
+  VisibleSince metadata_visible_since_;
+  VisibleSince data_visible_since_;
   // The first operation that may give many files a name that the check reads,
   // such as the rename of a directory. From then on, everything counts.
   std::size_t all_visible_since_ = ~std::size_t{0};
 };
 
 struct ProgramCrashPoint {
-  std::size_t done = 0;              // operations before it
+  std::size_t operations_done = 0;   // operations before it
   std::size_t acknowledgements = 0;  // acknowledgements before it
   bool after_ack = false;
   // True for the last point before a sync, an acknowledgement or the end. Its
@@ -59,7 +59,7 @@ struct ProgramCrashPoint {
   bool before_sync_or_ack = false;
   // True if it follows one of the first few operations with the same pattern,
   // or is the last point.
-  bool typical = false;
+  bool is_representative = false;
 };
 
 // Returns the points in order. The first is the start of the program.

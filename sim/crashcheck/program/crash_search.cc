@@ -67,11 +67,12 @@ class CrashSearch::SearchRound {
 
   absl::Status Run() {
     SearchCoverage& coverage = search_.coverage_;
-    coverage = {.moments = crash_points_.size(), .unread = CountUnread()};
+    coverage = {.moments = crash_points_.size(),
+                .unread_changes = CountUnread()};
     preview_ = crash_points_.size() > kMaxPointsWithoutPreview;
     if (preview_) {
-      WR_RETURN_IF_ERROR(RunStage(SearchStage::kAcks));
-      WR_RETURN_IF_ERROR(RunStage(SearchStage::kKills));
+      WR_RETURN_IF_ERROR(RunStage(SearchStage::kLossesAfterAcks));
+      WR_RETURN_IF_ERROR(RunStage(SearchStage::kProcessKills));
       WR_RETURN_IF_ERROR(RunStage(SearchStage::kLossesBeforeSyncs));
       preview_ = false;
     }
@@ -80,7 +81,7 @@ class CrashSearch::SearchRound {
       if (coverage.stage == SearchStage::kDone) break;
       WR_RETURN_IF_ERROR(RunStage(coverage.stage));
     }
-    coverage.sampled = sampled_.size();
+    coverage.moments_sampled = sampled_.size();
     return absl::OkStatus();
   }
 
@@ -92,7 +93,7 @@ class CrashSearch::SearchRound {
     CrashUnit size;
     size.kind = CrashUnit::Kind::kExtend;
     std::size_t unread = 0;
-    for (std::size_t i = recording_.setup; i < end; ++i) {
+    for (std::size_t i = recording_.setup_operations; i < end; ++i) {
       unread += of_all.IsOperationRelevant(i) &&
                 !relevance_.IsUnitRelevant(size, i, end);
     }
@@ -102,11 +103,11 @@ class CrashSearch::SearchRound {
   bool IsOver() { return stopped_ = stopped_ || (is_over_ && is_over_()); }
 
   bool IsInStage(const ProgramCrashPoint& moment, SearchStage stage) const {
-    if (preview_ && !moment.typical) return false;
+    if (preview_ && !moment.is_representative) return false;
     switch (stage) {
-      case SearchStage::kAcks:
+      case SearchStage::kLossesAfterAcks:
         return moment.after_ack;
-      case SearchStage::kKills:
+      case SearchStage::kProcessKills:
         return true;
       case SearchStage::kOtherLosses:
         return !moment.before_sync_or_ack;
@@ -118,12 +119,12 @@ class CrashSearch::SearchRound {
   // A kill leaves the same state on all file systems.
   absl::Status RunStage(SearchStage stage) {
     const std::size_t count = options_.profiles.size();
-    const bool kills = stage == SearchStage::kKills;
+    const bool kills = stage == SearchStage::kProcessKills;
     for (std::size_t i = 0; i < (kills ? 1 : count); ++i) {
       crash_ = {};
       crash_.stage = search_.coverage_.stage;
       crash_.file_system = i;
-      crash_.file_systems = kills ? (1u << count) - 1 : 1u << i;
+      crash_.file_system_mask = kills ? (1u << count) - 1 : 1u << i;
       for (const ProgramCrashPoint& moment : crash_points_) {
         if (!IsInStage(moment, stage)) continue;
         if (IsOver()) return absl::OkStatus();
@@ -146,22 +147,24 @@ class CrashSearch::SearchRound {
   // new name. It does nothing if that acknowledgement comes before the sync of
   // the other file.
   absl::Status SearchAfterCommits() {
-    WR_ASSIGN_OR_RETURN(const Replay* whole,
-                        replays_.At(crash_, recording_.operations.size()));
-    const std::vector<Replay::LoggedName> names = whole->persisted_names();
+    WR_ASSIGN_OR_RETURN(
+        const Replay* whole,
+        replays_.ReplayAt(crash_, recording_.operations.size()));
+    const std::vector<Replay::BtrfsLoggedName> names = whole->persisted_names();
     absl::flat_hash_set<std::string> patterns;
-    for (const Replay::LoggedName& name : names) {
+    for (const Replay::BtrfsLoggedName& name : names) {
       const auto moment =
           absl::c_find_if(crash_points_, [&](const ProgramCrashPoint& m) {
-            return m.after_ack && m.done > name.named;
+            return m.after_ack && m.operations_done > name.naming_index;
           });
-      if (moment == crash_points_.end() || moment->done <= name.written ||
-          !patterns.insert(PatternOf(recording_.operations[name.named]))
+      if (moment == crash_points_.end() ||
+          moment->operations_done <= name.other_sync_index ||
+          !patterns.insert(PatternOf(recording_.operations[name.naming_index]))
                .second) {
         continue;
       }
       if (IsOver()) break;
-      crash_.commit = name.synced + 1;
+      crash_.auto_commit_after = name.own_sync_index + 1;
       WR_RETURN_IF_ERROR(ReplayUntil(*moment));
       Search(SearchStage::kLossesBeforeSyncs);
       Search(SearchStage::kCombinations);
@@ -170,15 +173,16 @@ class CrashSearch::SearchRound {
   }
 
   absl::Status ReplayUntil(const ProgramCrashPoint& moment) {
-    WR_ASSIGN_OR_RETURN(replay_, replays_.At(crash_, moment.done));
-    crash_.operation = moment.done;
+    WR_ASSIGN_OR_RETURN(replay_,
+                        replays_.ReplayAt(crash_, moment.operations_done));
+    crash_.operations_done = moment.operations_done;
     crash_.acknowledgements = moment.acknowledgements;
     units_ = replay_->disk().PendingUnits();
     relevant_.clear();
     for (std::size_t i = 0; i < units_.size(); ++i) {
-      if (units_[i].lost) continue;
+      if (units_[i].write_back_failed) continue;
       if (relevance_.IsUnitRelevant(units_[i], OperationOfUnit(i),
-                                    moment.done)) {
+                                    moment.operations_done)) {
         relevant_.push_back(i);
       }
     }
@@ -190,15 +194,15 @@ class CrashSearch::SearchRound {
   }
 
   void Search(SearchStage stage) {
-    if (stage == SearchStage::kKills) {
+    if (stage == SearchStage::kProcessKills) {
       ChooseKeptUnits([](std::size_t) { return true; });
       return VisitIfNew(/*has_new_time=*/LastOperationChangedBytes());
     }
     if (stage == SearchStage::kCombinations) return LoseCombinations();
-    if (relevant_.empty() && stage != SearchStage::kAcks) return;
+    if (relevant_.empty() && stage != SearchStage::kLossesAfterAcks) return;
     ChooseKeptUnits([](std::size_t) { return false; });
     VisitIfNew();
-    if (stage == SearchStage::kAcks) return;
+    if (stage == SearchStage::kLossesAfterAcks) return;
     // All changes of a file, all its bytes, all of one call, one unit.
     using UnitKind = CrashUnit::Kind;
     LoseEachGroup([this](std::size_t i) -> std::size_t {
@@ -212,8 +216,8 @@ class CrashSearch::SearchRound {
   }
 
   bool LastOperationChangedBytes() const {
-    if (crash_.operation == recording_.setup) return false;
-    const Kind last = recording_.operations[crash_.operation - 1].kind;
+    if (crash_.operations_done == recording_.setup_operations) return false;
+    const Kind last = recording_.operations[crash_.operations_done - 1].kind;
     return last == Kind::kWrite || last == Kind::kResize;
   }
 
@@ -239,8 +243,8 @@ class CrashSearch::SearchRound {
     for (const std::size_t i : relevant_) some.push_back(units_[i]);
     const CrashStates states =
         LegalCrashStates(replay_->disk().options().profile, some,
-                         options_.states_per_point, crash_.operation);
-    if (states.sampled) sampled_.insert(crash_.operation);
+                         options_.states_per_point, crash_.operations_done);
+    if (states.sampled) sampled_.insert(crash_.operations_done);
     for (const std::vector<bool>& kept : states.kept) {
       if (IsOver()) return;
       std::size_t next = 0;
@@ -263,7 +267,7 @@ class CrashSearch::SearchRound {
     DurableImage state = replay_->disk().ImageWithSurvivors(units_);
     const std::uint64_t read =
         MixDigest(DigestOfReadFiles(state, reads_), crash_.acknowledgements);
-    const std::uint64_t time = has_new_time ? crash_.operation : 0;
+    const std::uint64_t time = has_new_time ? crash_.operations_done : 0;
     std::vector<ProgramCrash>& crashes = search_.crashes_;
     const auto [alike, is_new] = seen_.try_emplace(MixDigest(read, time));
     if (is_new) {
@@ -276,14 +280,14 @@ class CrashSearch::SearchRound {
     const std::size_t index = alike->second;
     seen_.try_emplace(MixDigest(read, 0), index);
     if (index < crashes.size()) {
-      crashes[index].file_systems |= crash_.file_systems;
+      crashes[index].file_system_mask |= crash_.file_system_mask;
       return;
     }
     ProgramCrash& crash = crashes.emplace_back(crash_);
     for (std::size_t i = 0; i < units_.size(); ++i) {
-      crash.kept.push_back(units_[i].kept);
-      if (!units_[i].kept && crash.lost++ == 0)
-        crash.first_lost = OperationOfUnit(i);
+      crash.unit_kept.push_back(units_[i].kept);
+      if (!units_[i].kept && crash.lost_unit_count++ == 0)
+        crash.first_lost_operation = OperationOfUnit(i);
     }
     visit_(index, std::move(state));
   }
@@ -299,8 +303,8 @@ class CrashSearch::SearchRound {
   CrashReplay replays_;
   bool preview_ = false;
   bool stopped_ = false;
-  absl::flat_hash_map<std::uint64_t, std::size_t>
-      seen_;                                  // by DigestOfReadFiles
+  // By DigestOfReadFiles.
+  absl::flat_hash_map<std::uint64_t, std::size_t> seen_;
   absl::flat_hash_set<std::size_t> sampled_;  // moments
   // ---- the current moment ----
   Replay* replay_ = nullptr;
@@ -314,28 +318,30 @@ absl::Status CrashSearch::Run(const ReadSet& reads, const Visit& visit,
   return SearchRound(this, reads, visit, is_over).Run();
 }
 
-absl::StatusOr<Replay*> CrashReplay::At(const ProgramCrash& crash,
-                                        std::size_t done) {
-  if (replay_ == nullptr || replay_->done() > done ||
-      file_system_ != crash.file_system || commit_ != crash.commit) {
+absl::StatusOr<Replay*> CrashReplay::ReplayAt(const ProgramCrash& crash,
+                                              std::size_t done) {
+  if (replay_ == nullptr || replay_->operations_done() > done ||
+      file_system_ != crash.file_system ||
+      auto_commit_after_ != crash.auto_commit_after) {
     file_system_ = crash.file_system;
-    commit_ = crash.commit;
+    auto_commit_after_ = crash.auto_commit_after;
     replay_ = nullptr;  // first, because it holds a copy of all bytes
     WR_ASSIGN_OR_RETURN(
-        replay_,
-        Replay::Start(recording_, options_.profiles[file_system_], commit_));
+        replay_, Replay::Start(recording_, options_.profiles[file_system_],
+                               auto_commit_after_));
   }
   WR_RETURN_IF_ERROR(replay_->RunUntil(done));
   return replay_.get();
 }
 
 absl::StatusOr<DurableImage> CrashReplay::StateOf(const ProgramCrash& crash) {
-  WR_ASSIGN_OR_RETURN(Replay* const replay, At(crash, crash.operation));
+  WR_ASSIGN_OR_RETURN(Replay* const replay,
+                      ReplayAt(crash, crash.operations_done));
   std::vector<CrashUnit> units = replay->disk().PendingUnits();
-  KeepUnits(crash.kept, &units);
-  return WithModificationTimes(recording_,
-                               crash.times.value_or(crash.operation),
-                               replay->disk().ImageWithSurvivors(units));
+  KeepUnits(crash.unit_kept, &units);
+  return WithModificationTimes(
+      recording_, crash.mtimes_as_of.value_or(crash.operations_done),
+      replay->disk().ImageWithSurvivors(units));
 }
 
 }  // namespace wringer::sim

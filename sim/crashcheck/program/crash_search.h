@@ -30,8 +30,9 @@ namespace wringer::sim {
 // "typical".
 enum class SearchStage : std::uint8_t {
   kPreview,  // a long run: some of the next three, at typical points
-  kAcks,     // after each acknowledgement, all unsynced changes are lost
-  kKills,    // at each point, nothing is lost
+  // After each acknowledgement, all unsynced changes are lost.
+  kLossesAfterAcks,
+  kProcessKills,       // at each point, nothing is lost
   kLossesBeforeSyncs,  // at sync points: lose all, or one file, syscall or unit
   kOtherLosses,        // the same at all other points
   kCombinations,       // at each sync point, several units are lost
@@ -43,19 +44,21 @@ struct ProgramCrash {
   // The file systems that allow its state: the index of the first one, and a
   // bit mask of all.
   std::size_t file_system = 0;
-  std::uint32_t file_systems = 0;
-  std::size_t operation = 0;  // the power fails after this many operations
-  std::size_t acknowledgements =
-      0;  // acknowledgements made before the power loss
+  std::uint32_t file_system_mask = 0;
+  // The power fails after this many operations.
+  std::size_t operations_done = 0;
+  // Acknowledgements made before the power loss.
+  std::size_t acknowledgements = 0;
   // The files have the modification times that they had after this many
-  // operations, if that is not `operation`.
-  std::optional<std::size_t> times;
+  // operations, if that is not `operations_done`.
+  std::optional<std::size_t> mtimes_as_of;
   // The file system committed everything by itself after this many operations;
   // 0: never. See Replay::Start.
-  std::size_t commit = 0;
-  std::vector<bool> kept;  // for each persist unit (sim/world/disk/README.md)
-  std::size_t lost = 0;    // number of units that are not kept
-  std::size_t first_lost = 0;  // the operation of the first of them
+  std::size_t auto_commit_after = 0;
+  // For each persist unit (sim/world/disk/README.md).
+  std::vector<bool> unit_kept;
+  std::size_t lost_unit_count = 0;       // number of units that are not kept
+  std::size_t first_lost_operation = 0;  // the operation of the first of them
   SearchStage stage = SearchStage::kPreview;  // that found it
 };
 
@@ -69,8 +72,9 @@ struct CrashSearchOptions {
 struct SearchCoverage {
   SearchStage stage = SearchStage::kPreview;  // the earlier ones are complete
   std::size_t moments = 0;
-  std::size_t sampled = 0;  // moments with more than `states_per_point` states
-  std::size_t unread = 0;   // changes that the check cannot notice
+  // Moments with more than `states_per_point` states.
+  std::size_t moments_sampled = 0;
+  std::size_t unread_changes = 0;  // changes that the check cannot notice
 };
 
 class CrashSearch {
@@ -114,7 +118,7 @@ class CrashReplay {
 
   // The replay for the file system of `crash`, after `done` operations. It is
   // valid until the next call.
-  absl::StatusOr<Replay*> At(const ProgramCrash& crash, std::size_t done);
+  absl::StatusOr<Replay*> ReplayAt(const ProgramCrash& crash, std::size_t done);
   // With the right modification times.
   absl::StatusOr<DurableImage> StateOf(const ProgramCrash& crash);
 
@@ -123,7 +127,7 @@ class CrashReplay {
   const CrashSearchOptions& options_;
   std::unique_ptr<Replay> replay_;
   std::size_t file_system_ = 0;
-  std::size_t commit_ = 0;
+  std::size_t auto_commit_after_ = 0;
 };
 
 }  // namespace wringer::sim

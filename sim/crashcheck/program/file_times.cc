@@ -25,21 +25,21 @@ DurableImage WithModificationTimes(const Recording& recording,
     const FileOperation& op = recording.operations[i];
     if (op.kind != Kind::kWrite && op.kind != Kind::kResize) continue;
     if (files.size() <= op.file) files.resize(op.file + 1);
-    files[op.file] = {files[op.file].count + 1, op.modified};
+    files[op.file] = {files[op.file].count + 1, op.modified_ns};
   }
   const auto set = [&](const std::string& path) {
     const std::string packed = state.Attributes(path);
     if (packed.empty()) return;
-    FileAttributes attributes = Unpack(packed);
+    FileAttributes attributes = UnpackAttributes(packed);
     // If the attributes that survived are newer than the last change, their
     // time is right: a call such as utime may have set it.
     if (attributes.file < files.size() &&
-        files[attributes.file].count > attributes.changes) {
-      attributes.modified = files[attributes.file].last;
+        files[attributes.file].count > attributes.change_count) {
+      attributes.modified_ns = files[attributes.file].last;
     }
     attributes.file = 0;
-    attributes.changes = 0;
-    state.SetAttributes(path, Pack(attributes));
+    attributes.change_count = 0;
+    state.SetAttributes(path, PackAttributes(attributes));
   };
   set("/");
   for (const std::string& path : state.directories()) set(path);
@@ -50,21 +50,22 @@ DurableImage WithModificationTimes(const Recording& recording,
 std::optional<ProgramCrash> WithNextWriteTime(const Recording& recording,
                                               const RelevanceFilter& relevance,
                                               const ProgramCrash& crash) {
-  if (crash.lost > 0) return std::nullopt;
+  if (crash.lost_unit_count > 0) return std::nullopt;
   const auto& all = recording.operations;
-  std::size_t next = crash.operation;
+  std::size_t next = crash.operations_done;
   while (next < all.size() && all[next].kind != Kind::kAck &&
          !relevance.IsOperationRelevant(next)) {
     ++next;
   }
   if (next == all.size() || all[next].kind != Kind::kWrite) return std::nullopt;
   // If the previous operation changed the same file, its time is new already.
-  if (next > recording.setup && all[next - 1].file == all[next].file &&
+  if (next > recording.setup_operations &&
+      all[next - 1].file == all[next].file &&
       all[next - 1].kind != Kind::kAttributes) {
     return std::nullopt;
   }
   ProgramCrash changed = crash;
-  changed.times = next + 1;
+  changed.mtimes_as_of = next + 1;
   return changed;
 }
 
@@ -75,7 +76,7 @@ StaleMtimeFinder::StaleMtimeFinder(const Recording& recording,
     const DiskProfile profile = FindDiskProfile(profiles[i]).value();
     if (!profile.copies_on_write && !profile.total_order &&
         !profile.durable_metadata) {
-      file_systems_ |= 1u << i;
+      overwrite_in_place_mask_ |= 1u << i;
     }
   }
   struct File {
@@ -88,7 +89,7 @@ StaleMtimeFinder::StaleMtimeFinder(const Recording& recording,
     const FileOperation& op = recording.operations[i];
     File& file = files[op.file];
     const std::uint64_t end = op.offset + op.data.size();
-    const bool is_setup = i < recording.setup;
+    const bool is_setup = i < recording.setup_operations;
     const bool skips_journal =
         op.kind == Kind::kAck ||
         (op.kind == Kind::kWrite && end <= file.written) ||
@@ -107,11 +108,12 @@ StaleMtimeFinder::StaleMtimeFinder(const Recording& recording,
 
 std::optional<ProgramCrash> StaleMtimeFinder::Apply(
     const ProgramCrash& crash) const {
-  const std::optional<std::size_t> first = first_write_[crash.operation];
-  if (!first || (crash.file_systems & file_systems_) == 0) return std::nullopt;
+  const std::optional<std::size_t> first = first_write_[crash.operations_done];
+  if (!first || (crash.file_system_mask & overwrite_in_place_mask_) == 0)
+    return std::nullopt;
   ProgramCrash changed = crash;
-  changed.times = first;
-  changed.file_systems &= file_systems_;
+  changed.mtimes_as_of = first;
+  changed.file_system_mask &= overwrite_in_place_mask_;
   return changed;
 }
 

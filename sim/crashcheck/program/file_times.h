@@ -45,7 +45,8 @@ class StaleMtimeFinder {
   std::optional<ProgramCrash> Apply(const ProgramCrash& crash) const;
 
  private:
-  std::uint32_t file_systems_ = 0;  // bit mask of those that overwrite in place
+  // Bit mask of those that overwrite in place.
+  std::uint32_t overwrite_in_place_mask_ = 0;
   // For each number of completed operations: the index of the first write whose
   // time a power loss can lose.
   std::vector<std::optional<std::size_t>> first_write_;

@@ -22,20 +22,20 @@ bool ChangesFileOrPath(const FileOperation& op, FileNumber file,
   if (op.file == file) return file != 0 && op.kind != Kind::kClose;
   if (!op.changes_name()) return false;
   return ParentDirectoryOf(op.path) == path ||
-         (!op.to.empty() && ParentDirectoryOf(op.to) == path) ||
+         (!op.new_path.empty() && ParentDirectoryOf(op.new_path) == path) ||
          (op.kind == Kind::kExchange && op.path == path);
 }
 
 // Returns the name that `path` had before `op`. It differs if `op` renamed a
 // directory that contains `path`.
 std::string PathBefore(const FileOperation& op, const std::string& path) {
-  if (op.to.empty()) return path;
-  if (absl::StartsWith(path, op.to + "/")) {
-    return op.path + path.substr(op.to.size());
+  if (op.new_path.empty()) return path;
+  if (absl::StartsWith(path, op.new_path + "/")) {
+    return op.path + path.substr(op.new_path.size());
   }
   const bool exchanged =
       op.kind == Kind::kExchange && absl::StartsWith(path, op.path + "/");
-  return exchanged ? op.to + path.substr(op.path.size()) : path;
+  return exchanged ? op.new_path + path.substr(op.path.size()) : path;
 }
 
 // Linux may write only the first pages of a long append, and then store this
@@ -69,7 +69,7 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
   // btrfs restores the old bytes after a failed sync. Do not simulate that,
   // because the replay would then differ from what the program saw.
   options.profile.sync_failure = SyncFailure::kCleanButLost;
-  options.profile.expire = options.profile.flusher_wake =
+  options.profile.dirty_expire_time = options.profile.flusher_interval =
       365 * 24 * 3600 * kSecond;
   std::unique_ptr<Replay> replay(new Replay(recording, options, commit));
   // `already_durable` operations fill a file that the program synced elsewhere
@@ -85,39 +85,41 @@ absl::StatusOr<std::unique_ptr<Replay>> Replay::Start(
 Replay::Replay(const Recording& recording, const DiskOptions& options,
                std::size_t commit)
     : recording_(recording),
-      commit_(commit),
+      auto_commit_after_(commit),
       disk_(options),
       files_(disk_.Mount()) {
   for (const FileOperation& op : recording.operations) {
-    if (!op.synced.is_whole()) partly_synced_.insert(op.file);
+    if (!op.synced_range.is_whole()) partly_synced_.insert(op.file);
   }
 }
 
 absl::Status Replay::RunUntil(std::size_t done) {
-  while (done_ < done) WR_RETURN_IF_ERROR(Step());
+  while (operations_done_ < done) WR_RETURN_IF_ERROR(Step());
   return absl::OkStatus();
 }
 
 std::size_t Replay::OperationOf(UnitSeq change) const {
-  return std::size_t(absl::c_lower_bound(changes_, change) - changes_.begin());
+  return std::size_t(absl::c_lower_bound(last_change_by_op_, change) -
+                     last_change_by_op_.begin());
 }
 
 absl::Status Replay::Step() {
-  if (commit_ != 0 && done_ == commit_) {
+  if (auto_commit_after_ != 0 && operations_done_ == auto_commit_after_) {
     disk().SyncAll(disk().last_change());
-    synced_.clear();
+    last_sync_by_file_.clear();
     logged_names_.clear();
   }
-  const FileOperation& op = recording_.operations[done_];
+  const FileOperation& op = recording_.operations[operations_done_];
   const absl::Status applied =
       op.already_durable ? absl::OkStatus() : Apply(op);
   if (!applied.ok()) {
-    return absl::DataLossError(absl::StrCat(
-        "operation ", done_ + 1, ", ", Describe(op), ": ", applied.message()));
+    return absl::DataLossError(absl::StrCat("operation ", operations_done_ + 1,
+                                            ", ", Describe(op), ": ",
+                                            applied.message()));
   }
-  changes_.push_back(disk().last_change());
+  last_change_by_op_.push_back(disk().last_change());
   if (disk().options().profile.syncs_own_names) UpdateBtrfsLog(op);
-  ++done_;
+  ++operations_done_;
   return absl::OkStatus();
 }
 
@@ -127,30 +129,32 @@ absl::Status Replay::Step() {
 // (btrfs_log_new_name in fs/btrfs/tree-log.c).
 void Replay::UpdateBtrfsLog(const FileOperation& op) {
   if (op.kind == Kind::kWrite || op.kind == Kind::kResize) {
-    synced_.erase(op.file);
+    last_sync_by_file_.erase(op.file);
   } else if (op.kind == Kind::kLink || op.kind == Kind::kRename) {
-    const auto synced = synced_.find(op.file);
-    if (synced == synced_.end()) return;
-    logged_names_.push_back({op.file, synced->second, done_, 0});
+    const auto synced = last_sync_by_file_.find(op.file);
+    if (synced == last_sync_by_file_.end()) return;
+    logged_names_.push_back({op.file, synced->second, operations_done_, 0});
   } else if (op.kind == Kind::kSyncAll ||
              (op.kind == Kind::kFailedSync && op.file == 0)) {
-    synced_.clear();  // this is a commit
+    last_sync_by_file_.clear();  // this is a commit
     logged_names_.clear();
   } else if (op.is_sync()) {
-    FlushBtrfsLog(op.covers);
-    if (op.kind != Kind::kSyncDirectory) synced_[op.file] = done_;
+    FlushBtrfsLog(op.covered_operations);
+    if (op.kind != Kind::kSyncDirectory)
+      last_sync_by_file_[op.file] = operations_done_;
   }
 }
 
 void Replay::FlushBtrfsLog(std::size_t covers) {
-  std::erase_if(logged_names_, [&](const LoggedName& name) {
-    if (name.named >= covers) return false;
-    const auto found = open_.find(name.file);
-    if (found != open_.end()) {
-      (void)found->second->SyncUpTo(changes_[name.named], true);
+  std::erase_if(logged_names_, [&](const BtrfsLoggedName& name) {
+    if (name.naming_index >= covers) return false;
+    const auto found = open_files_.find(name.file);
+    if (found != open_files_.end()) {
+      (void)found->second->SyncUpTo(last_change_by_op_[name.naming_index],
+                                    true);
     }
     persisted_names_.push_back(name);
-    persisted_names_.back().written = done_;
+    persisted_names_.back().other_sync_index = operations_done_;
     return true;
   });
 }
@@ -158,23 +162,24 @@ void Replay::FlushBtrfsLog(std::size_t covers) {
 absl::Status Replay::Apply(const FileOperation& op) {
   if (op.is_sync() || op.kind == Kind::kFailedSync) return ApplySync(op);
   SimFile* file = nullptr;
-  if (const auto found = open_.find(op.file); found != open_.end()) {
+  if (const auto found = open_files_.find(op.file);
+      found != open_files_.end()) {
     file = found->second.get();
   }
   switch (op.kind) {
     case Kind::kCreate: {
       WR_ASSIGN_OR_RETURN(auto created, files_->CreateUnnamed());
       created->SetAttributes(op.data);
-      open_[op.file] = std::move(created);
+      open_files_[op.file] = std::move(created);
       return absl::OkStatus();
     }
     case Kind::kMakeDirectory:
       WR_RETURN_IF_ERROR(files_->MakeDirectory(op.path));
       return files_->SetAttributes(op.path, op.data);
     case Kind::kRename:
-      return files_->Rename(op.path, op.to);
+      return files_->Rename(op.path, op.new_path);
     case Kind::kExchange:
-      return files_->Exchange(op.path, op.to);
+      return files_->Exchange(op.path, op.new_path);
     case Kind::kRemove:
       return files_->Remove(op.path);
     case Kind::kAck:
@@ -221,14 +226,16 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
 bool Replay::HasUnsyncedChange(const FileOperation& sync) {
   const auto& all = recording_.operations;
   // Try the operations since the last sync first, because PendingUnits is slow.
-  for (std::size_t i = sync.covers; i > 0 && !all[i - 1].is_sync(); --i) {
+  for (std::size_t i = sync.covered_operations; i > 0 && !all[i - 1].is_sync();
+       --i) {
     if (ChangesFileOrPath(all[i - 1], sync.file, sync.path)) return true;
   }
   const std::vector<CrashUnit> units = disk().PendingUnits();
   std::string path = sync.path;
   for (auto unit = units.rbegin(); unit != units.rend(); ++unit) {
     const std::size_t i = OperationOf(unit->seq);
-    if (i < sync.covers && ChangesFileOrPath(all[i], sync.file, path))
+    if (i < sync.covered_operations &&
+        ChangesFileOrPath(all[i], sync.file, path))
       return true;
     path = PathBefore(all[i], path);
   }
@@ -236,7 +243,9 @@ bool Replay::HasUnsyncedChange(const FileOperation& sync) {
 }
 
 absl::Status Replay::ApplySync(const FileOperation& op) {
-  const UnitSeq upto = op.covers == 0 ? 0 : changes_[op.covers - 1];
+  const UnitSeq upto = op.covered_operations == 0
+                           ? 0
+                           : last_change_by_op_[op.covered_operations - 1];
   if (op.kind == Kind::kSyncAll) {
     disk().SyncAll(upto);
     return absl::OkStatus();
@@ -253,11 +262,11 @@ absl::Status Replay::ApplySync(const FileOperation& op) {
     FailSync(op, upto);
     return absl::OkStatus();
   }
-  const auto found = open_.find(op.file);
-  if (found == open_.end()) return absl::NotFoundError("unknown file");
+  const auto found = open_files_.find(op.file);
+  if (found == open_files_.end()) return absl::NotFoundError("unknown file");
   SimFile& file = *found->second;
-  const auto [low, high] = op.synced;
-  if (widened_sync_ == nullptr && file.SyncExceeds(upto, low, high))
+  const auto [low, high] = op.synced_range;
+  if (widened_sync_ == nullptr && file.SyncExceedsRange(upto, low, high))
     widened_sync_ = &op;
   const bool full = op.kind == Kind::kSync && HasUnsyncedChange(op);
   return file.SyncUpTo(upto, full, low, high);
@@ -268,7 +277,7 @@ void Replay::FailSync(const FileOperation& op, UnitSeq upto) {
   fault.op = DiskOp::kSync;
   fault.count = 0;
   const IoFaultId id = disk().AddFault(fault);
-  for (const auto& [number, file] : open_) {
+  for (const auto& [number, file] : open_files_) {
     if (op.file == 0 || op.file == number) (void)file->SyncUpTo(upto, true);
   }
   disk().RemoveFault(id);

@@ -30,24 +30,28 @@ class Replay {
 
   // Carries out the next operation. REQUIRES: !at_end().
   absl::Status Step();
-  bool at_end() const { return done_ == recording_.operations.size(); }
+  bool at_end() const {
+    return operations_done_ == recording_.operations.size();
+  }
   // Number of operations so far.
-  std::size_t done() const { return done_; }
+  std::size_t operations_done() const { return operations_done_; }
   // Calls Step until `done` operations are done.
   absl::Status RunUntil(std::size_t done);
 
   // On btrfs, a file's new name that became durable because another file was
-  // synced. `synced`, `named` and `written` are indexes of operations.
-  struct LoggedName {
+  // synced. `own_sync_index`, `naming_index` and `other_sync_index` are indexes
+  // of operations.
+  struct BtrfsLoggedName {
     FileNumber file = 0;
-    std::size_t synced = 0;   // the earlier sync of the file itself
-    std::size_t named = 0;    // the new name
-    std::size_t written = 0;  // the sync of the other file
+    std::size_t own_sync_index = 0;    // the earlier sync of the file itself
+    std::size_t naming_index = 0;      // the new name
+    std::size_t other_sync_index = 0;  // the sync of the other file
   };
   // Returns these names in the order in which they became durable. A program
   // cannot rely on them: if btrfs had made everything durable (a commit)
-  // between `synced` and `named`, the name would have stayed unsynced.
-  const std::vector<LoggedName>& persisted_names() const {
+  // between `own_sync_index` and `naming_index`, the name would have stayed
+  // unsynced.
+  const std::vector<BtrfsLoggedName>& persisted_names() const {
     return persisted_names_;
   }
 
@@ -71,21 +75,21 @@ class Replay {
   void FlushBtrfsLog(std::size_t covers);
 
   const Recording& recording_;
-  const std::size_t commit_;
+  const std::size_t auto_commit_after_;
   UntimedDisk disk_;
   std::unique_ptr<SimFileSystem> files_;
   // All files of the recording stay open, with or without a name.
-  std::map<FileNumber, std::unique_ptr<SimFile>> open_;
+  std::map<FileNumber, std::unique_ptr<SimFile>> open_files_;
   std::set<FileNumber> partly_synced_;  // files ever synced in part
   const FileOperation* widened_sync_ = nullptr;
-  std::size_t done_ = 0;
-  std::vector<UnitSeq> changes_;  // last change of each operation
-  // For btrfs. synced_ maps each file that is unchanged since its last sync to
-  // the index of that sync. logged_names_ has the new names that these files
-  // got since then; any sync makes these names durable.
-  std::map<FileNumber, std::size_t> synced_;
-  std::vector<LoggedName> logged_names_;
-  std::vector<LoggedName> persisted_names_;
+  std::size_t operations_done_ = 0;
+  std::vector<UnitSeq> last_change_by_op_;  // last change of each operation
+  // For btrfs. last_sync_by_file_ maps each file that is unchanged since its
+  // last sync to the index of that sync. logged_names_ has the new names that
+  // these files got since then; any sync makes these names durable.
+  std::map<FileNumber, std::size_t> last_sync_by_file_;
+  std::vector<BtrfsLoggedName> logged_names_;
+  std::vector<BtrfsLoggedName> persisted_names_;
 };
 
 }  // namespace wringer::sim

@@ -25,7 +25,7 @@ namespace wringer::sim {
 namespace {
 
 // An archive can choose neither the inode nor the birth time of a directory.
-std::string OriginOf(const std::string& directory) {
+std::string DirectoryIdentity(const std::string& directory) {
   struct statx status{};
   ::statx(AT_FDCWD, directory.c_str(), 0, STATX_INO | STATX_BTIME, &status);
   return absl::StrCat(status.stx_ino, " ", status.stx_btime.tv_sec, " ",
@@ -54,13 +54,14 @@ absl::Status SaveCase(const SavedCase& saved, Slice readme,
   }
   WR_RETURN_IF_ERROR(WriteState(saved.state, state));
   WR_RETURN_IF_ERROR(WriteText(directory + "/acks", saved.acknowledgements));
-  WR_RETURN_IF_ERROR(WriteText(directory + "/verify", saved.verify));
-  WR_RETURN_IF_ERROR(WriteText(directory + "/from", saved.from));
+  WR_RETURN_IF_ERROR(WriteText(directory + "/verify", saved.verify_command));
+  WR_RETURN_IF_ERROR(WriteText(directory + "/from", saved.user_directory));
   WR_RETURN_IF_ERROR(
       WriteText(directory + "/limit", absl::StrCat(saved.timeout_seconds)));
   WR_RETURN_IF_ERROR(
       WriteText(directory + "/network", saved.host_network ? "host" : "own"));
-  WR_RETURN_IF_ERROR(WriteText(directory + "/origin", OriginOf(directory)));
+  WR_RETURN_IF_ERROR(
+      WriteText(directory + "/origin", DirectoryIdentity(directory)));
   return WriteText(directory + "/README.txt", readme);
 }
 
@@ -71,7 +72,7 @@ bool IsSavedCase(const std::string& directory) {
 }
 
 bool WasSavedHere(const std::string& directory) {
-  return ReadText(directory + "/origin") == OriginOf(directory);
+  return ReadText(directory + "/origin") == DirectoryIdentity(directory);
 }
 
 absl::StatusOr<SavedCase> LoadCase(const std::string& directory) {
@@ -98,15 +99,15 @@ absl::StatusOr<CheckOutcome> RunCase(const SavedCase& saved) {
   WR_ASSIGN_OR_RETURN(const std::unique_ptr<WorkDirectory> home,
                       WorkDirectory::Make());
   VerifierOptions options;
-  options.command = saved.verify;
-  options.home = home->path();
-  options.environment = home->Environment(saved.from);
+  options.command = saved.verify_command;
+  options.work_directory = home->path();
+  options.environment = home->Environment(saved.user_directory);
   options.timeout_seconds = saved.timeout_seconds;
   options.host_network = saved.host_network;
   return Verifier(options).Check(saved.state, saved.acknowledgements);
 }
 
-absl::StatusOr<int> OpenCase(const SavedCase& saved) {
+absl::StatusOr<int> OpenShellInCase(const SavedCase& saved) {
   WR_ASSIGN_OR_RETURN(const std::unique_ptr<WorkDirectory> home,
                       WorkDirectory::Make());
   WR_RETURN_IF_ERROR(WriteState(saved.state, home->directory()));
@@ -114,7 +115,7 @@ absl::StatusOr<int> OpenCase(const SavedCase& saved) {
   const char* shell = std::getenv("SHELL");
   const pid_t child = ::fork();
   if (child == 0) {
-    for (const auto& [name, value] : home->Environment(saved.from)) {
+    for (const auto& [name, value] : home->Environment(saved.user_directory)) {
       ::setenv(name.c_str(), value.c_str(), 1);
     }
     if (::chdir(home->directory().c_str()) != 0) ::_exit(126);

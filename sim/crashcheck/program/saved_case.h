@@ -24,8 +24,8 @@ namespace wringer::sim {
 struct SavedCase {
   DurableImage state;
   std::string acknowledgements;
-  std::string verify;
-  std::string from;
+  std::string verify_command;
+  std::string user_directory;
   int timeout_seconds = VerifierOptions().timeout_seconds;
   bool host_network = false;
 };
@@ -45,7 +45,7 @@ absl::StatusOr<SavedCase> LoadCase(const std::string& directory);
 // Runs the check again.
 absl::StatusOr<CheckOutcome> RunCase(const SavedCase& saved);
 // Starts $SHELL in a copy of the state, and returns its exit code.
-absl::StatusOr<int> OpenCase(const SavedCase& saved);
+absl::StatusOr<int> OpenShellInCase(const SavedCase& saved);
 
 }  // namespace wringer::sim
 

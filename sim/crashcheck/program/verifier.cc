@@ -88,7 +88,7 @@ void MountPrivateTmp(const std::string& home) {
 std::string FillWorkDirectory(const VerifierOptions& options,
                               const DurableImage& state,
                               const std::string& acknowledgements) {
-  const std::string& home = options.home;
+  const std::string& home = options.work_directory;
   const std::string directory = home + "/folder";
   if (HasNamespaces()) {
     if (::mount("tmpfs", home.c_str(), "tmpfs", 0, "mode=0755") != 0 ||
@@ -108,8 +108,8 @@ std::string FillWorkDirectory(const VerifierOptions& options,
   return std::string(acknowledged.message());
 }
 
-std::uint64_t KeyOf(const DurableImage& state,
-                    const std::string& acknowledgements) {
+std::uint64_t CacheKeyOf(const DurableImage& state,
+                         const std::string& acknowledgements) {
   return Hash64(acknowledgements, state.Digest());
 }
 
@@ -136,7 +136,7 @@ std::string MessageOf(int file) {
 }  // namespace
 
 void Verifier::KillRunningChecks() {
-  for (const Run& run : std::exchange(running_, {})) {
+  for (const RunningCheck& run : std::exchange(running_, {})) {
     KillSandbox(run.process);
     Finish(run, true);
   }
@@ -144,7 +144,7 @@ void Verifier::KillRunningChecks() {
 
 // Checks run one at a time if they would share the directory (no namespaces) or
 // the ports (host_network).
-std::size_t Verifier::limit() const {
+std::size_t Verifier::max_parallel_checks() const {
   if (!HasNamespaces() || options_.host_network) return 1;
   return std::max<std::size_t>(2, std::size_t(::sysconf(_SC_NPROCESSORS_ONLN)));
 }
@@ -152,17 +152,18 @@ std::size_t Verifier::limit() const {
 absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
                              const std::string& acknowledgements,
                              bool watched) {
-  WR_CHECK(running() < limit());
-  Run run;
+  WR_CHECK(running() < max_parallel_checks());
+  RunningCheck run;
   run.id = id;
-  run.output = ::memfd_create("output", MFD_CLOEXEC);
-  run.deadline =
+  run.output_fd = ::memfd_create("output", MFD_CLOEXEC);
+  run.deadline_ms =
       Budget::NowMs() + 1000 * std::int64_t{options_.timeout_seconds};
-  SandboxOptions sandbox{{options_.command, options_.home + "/folder",
+  SandboxOptions sandbox{{options_.command, options_.work_directory + "/folder",
                           options_.environment, options_.host_network}};
-  sandbox.output = run.output;
+  sandbox.output_descriptor = run.output_fd;
   if (watched) {
-    sandbox.reads = run.reads = ::memfd_create("reads", MFD_CLOEXEC);
+    sandbox.read_report_descriptor = run.reads_fd =
+        ::memfd_create("reads", MFD_CLOEXEC);
     // LeakSanitizer fails in a process that has a tracer.
     sandbox.environment.emplace_back("LSAN_OPTIONS", "detect_leaks=0");
   }
@@ -170,7 +171,7 @@ absl::Status Verifier::Start(std::size_t id, const DurableImage& state,
     return FillWorkDirectory(options_, state, acknowledgements);
   };
   WR_ASSIGN_OR_RETURN(run.process, StartInSandbox(sandbox));
-  run.handle = int(::syscall(SYS_pidfd_open, run.process, 0));
+  run.exit_fd = int(::syscall(SYS_pidfd_open, run.process, 0));
   running_.push_back(run);
   return absl::OkStatus();
 }
@@ -181,17 +182,17 @@ std::optional<std::pair<std::size_t, CheckOutcome>> Verifier::Wait(
   while (true) {
     std::vector<pollfd> ends;
     std::int64_t deadline = budget.end_ms();
-    for (const Run& run : running_) {
-      ends.push_back({run.handle, POLLIN, 0});
-      deadline = std::min(deadline, run.deadline);
+    for (const RunningCheck& run : running_) {
+      ends.push_back({run.exit_fd, POLLIN, 0});
+      deadline = std::min(deadline, run.deadline_ms);
     }
     const std::int64_t left =
         std::max<std::int64_t>(0, deadline - Budget::NowMs());
     ::poll(ends.data(), ends.size(), int(left));
     for (std::size_t i = 0; i < ends.size(); ++i) {
-      const Run run = running_[i];
+      const RunningCheck run = running_[i];
       const bool ended = (ends[i].revents & POLLIN) != 0;
-      const bool timed_out = !ended && Budget::NowMs() >= run.deadline;
+      const bool timed_out = !ended && Budget::NowMs() >= run.deadline_ms;
       if (!ended && !timed_out) continue;
       if (timed_out) KillSandbox(run.process);
       running_.erase(running_.begin() + std::ptrdiff_t(i));
@@ -201,42 +202,42 @@ std::optional<std::pair<std::size_t, CheckOutcome>> Verifier::Wait(
   }
 }
 
-CheckOutcome Verifier::Finish(const Run& run, bool timed_out) {
+CheckOutcome Verifier::Finish(const RunningCheck& run, bool timed_out) {
   int status = 0;
   ::waitpid(run.process, &status, 0);
   CheckOutcome verdict;
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
-  verdict.good = !timed_out && code == 0;
+  verdict.passed = !timed_out && code == 0;
   verdict.timed_out = timed_out;
-  verdict.message = MessageOf(run.output);
+  verdict.message = MessageOf(run.output_fd);
   verdict.failed_to_start =
       !timed_out && code == kPrepareFailedExitCode &&
       absl::StartsWith(verdict.message, kNotStartedPrefix);
   if (timed_out) {
     verdict.message = absl::StrCat("timed out after ", options_.timeout_seconds,
                                    " s (--verify-limit)");
-  } else if (!verdict.good && verdict.message.empty()) {
+  } else if (!verdict.passed && verdict.message.empty()) {
     verdict.message = absl::StrCat("exit code ", code);
   }
-  if (run.reads >= 0) {
-    reads_.Add(ReadText(absl::StrCat("/proc/self/fd/", run.reads)));
-    ::close(run.reads);
+  if (run.reads_fd >= 0) {
+    reads_.Add(ReadText(absl::StrCat("/proc/self/fd/", run.reads_fd)));
+    ::close(run.reads_fd);
   }
-  ::close(run.handle);
-  ::close(run.output);
+  ::close(run.exit_fd);
+  ::close(run.output_fd);
   return verdict;
 }
 
 const CheckOutcome* Verifier::CachedOutcome(
     const DurableImage& state, const std::string& acknowledgements) const {
-  const auto found = outcome_cache_.find(KeyOf(state, acknowledgements));
+  const auto found = outcome_cache_.find(CacheKeyOf(state, acknowledgements));
   return found == outcome_cache_.end() ? nullptr : &found->second;
 }
 
 void Verifier::CacheOutcome(const DurableImage& state,
                             const std::string& acknowledgements,
                             const CheckOutcome& verdict) {
-  outcome_cache_[KeyOf(state, acknowledgements)] = verdict;
+  outcome_cache_[CacheKeyOf(state, acknowledgements)] = verdict;
 }
 
 absl::StatusOr<CheckOutcome> Verifier::Check(

@@ -28,28 +28,29 @@ namespace wringer::sim {
 class Acks {
  public:
   explicit Acks(std::string before = "")
-      : text_(std::move(before)), ends_{text_.size()} {}
+      : text_(std::move(before)), end_offsets_{text_.size()} {}
 
   void Add(const std::string& line) {
     text_ += line + "\n";
-    ends_.push_back(text_.size());
+    end_offsets_.push_back(text_.size());
   }
-  std::size_t count() const { return ends_.size() - 1; }
+  std::size_t count() const { return end_offsets_.size() - 1; }
   // The contents after `n` acknowledgements. REQUIRES: n <= count().
   std::string operator[](std::size_t n) const {
-    return text_.substr(0, ends_[n]);
+    return text_.substr(0, end_offsets_[n]);
   }
 
  private:
   std::string text_;
-  std::vector<std::size_t> ends_;
+  std::vector<std::size_t> end_offsets_;
 };
 
 struct VerifierOptions {
   std::string command;  // for /bin/sh; exit code 0 means the check passed
-  // `home`/folder has the state, `home`/acks the acknowledgements. The check
-  // sees both under the same paths as the program did.
-  std::string home;
+  // `work_directory`/folder has the state, `work_directory`/acks the
+  // acknowledgements. The check sees both under the same paths as the program
+  // did.
+  std::string work_directory;
   std::vector<std::pair<std::string, std::string>> environment;
   // For large directories. If not empty, this directory holds the files of
   // `base`, and each check mounts an overlay on it and writes only the
@@ -61,7 +62,7 @@ struct VerifierOptions {
 };
 
 struct CheckOutcome {
-  bool good = false;
+  bool passed = false;
   std::string message;  // a line of the output, or what happened instead
   // The check itself could not be started: the message says why.
   bool failed_to_start = false;
@@ -76,8 +77,8 @@ class Verifier {
   Verifier& operator=(const Verifier&) = delete;
 
   // Starts a check and returns at once. `acknowledgements` are lines with their
-  // newlines. If it is `watched`, reads() gets what it reads. REQUIRES:
-  // running() < limit().
+  // newlines. If it is `watched`, reads_fd() gets what it reads. REQUIRES:
+  // running() < max_parallel_checks().
   absl::Status Start(std::size_t id, const DurableImage& state,
                      const std::string& acknowledgements, bool watched = true);
   // Sets the timeout of later checks.
@@ -91,7 +92,7 @@ class Verifier {
   void KillRunningChecks();
   std::size_t running() const { return running_.size(); }
   // The maximum number of checks that may run at the same time.
-  std::size_t limit() const;
+  std::size_t max_parallel_checks() const;
 
   // Calls Start and then Wait. kDeadlineExceeded: `budget` ended first.
   // REQUIRES: running() == 0.
@@ -103,7 +104,7 @@ class Verifier {
   const ReadSet& reads() const { return reads_; }
 
   // A cache of verdicts, because repeated searches find the same states again.
-  // Known returns null if the state is not in the cache.
+  // CachedOutcome returns null if the state is not in the cache.
   const CheckOutcome* CachedOutcome(const DurableImage& state,
                                     const std::string& acknowledgements) const;
   void CacheOutcome(const DurableImage& state,
@@ -111,18 +112,18 @@ class Verifier {
                     const CheckOutcome& verdict);
 
  private:
-  struct Run {
+  struct RunningCheck {
     std::size_t id = 0;
     pid_t process = 0;
-    int handle = -1;  // readable when the process has ended
-    int output = -1;
-    int reads = -1;
-    std::int64_t deadline = 0;  // ms
+    int exit_fd = -1;  // readable when the process has ended
+    int output_fd = -1;
+    int reads_fd = -1;
+    std::int64_t deadline_ms = 0;  // ms
   };
-  CheckOutcome Finish(const Run& run, bool timed_out);
+  CheckOutcome Finish(const RunningCheck& run, bool timed_out);
 
   VerifierOptions options_;
-  std::vector<Run> running_;
+  std::vector<RunningCheck> running_;
   ReadSet reads_;
   absl::flat_hash_map<std::uint64_t, CheckOutcome> outcome_cache_;  // by digest
 };

@@ -99,7 +99,7 @@ std::string ProgramJUnit(const ProgramCheckOptions& options,
   suite.real_ns = result.milliseconds * 1'000'000;
   reports::JUnitCase test;
   test.name = options.run;
-  test.group = "crashcheck";
+  test.class_name = "crashcheck";
   test.real_ns = suite.real_ns;
   const int code = ExitCodeOf(result);
   if (code == kFinding) {
@@ -107,7 +107,7 @@ std::string ProgramJUnit(const ProgramCheckOptions& options,
     test.failure_type = "power loss";
     test.failure_text = ProgramText({.ascii = true}, options, result, {});
   } else if (code != kHeld) {
-    test.skipped = ClosingText({.ascii = true}, options, result);
+    test.skip_reason = ClosingText({.ascii = true}, options, result);
   }
   suite.cases.push_back(std::move(test));
   return reports::JUnitXml(suite);

@@ -63,10 +63,11 @@ std::size_t CountOf(const ProgramCheckResult& result, Outcome outcome) {
 
 std::string FixText(const TestedSync& fix) {
   if (fix.what.empty()) return "";
-  if (fix.still_fail > 0) {
-    return absl::StrCat(
-        "not found: with \"", fix.what, "\", ", CountText(fix.still_fail),
-        " of ", CountText(fix.checked), " crash states still fail in this way");
+  if (fix.failed_same_cause > 0) {
+    return absl::StrCat("not found: with \"", fix.what, "\", ",
+                        CountText(fix.failed_same_cause), " of ",
+                        CountText(fix.checked),
+                        " crash states still fail in this way");
   }
   if (!fix.complete) {
     return absl::StrCat(fix.what,
@@ -105,27 +106,27 @@ std::string UntestedText(const ProgramCheckOptions& options,
   const auto add = [&](const auto&... text) {
     absl::StrAppend(&out, "not tested: ", text..., "\n");
   };
-  if (result.coverage.sampled > 0) {
+  if (result.coverage.moments_sampled > 0) {
     add("all combinations of losses at ",
-        Plural(result.coverage.sampled, "crash point"), ", only a sample of ",
-        CountText(options.states_per_point),
+        Plural(result.coverage.moments_sampled, "crash point"),
+        ", only a sample of ", CountText(options.states_per_point),
         " for each file system (--states)");
   }
-  if (result.coverage.unread > 0) {
-    add(Plural(result.coverage.unread, "change"),
+  if (result.coverage.unread_changes > 0) {
+    add(Plural(result.coverage.unread_changes, "change"),
         " to files that the check never reads");
   }
   if (result.accepts_initial_state && result.findings.empty()) {
     add("durability, because the check also accepts the old directory when "
         "$WRINGER_ACKS says \"done\"");
   }
-  if (!result.outside.empty())
-    add("files outside $WRINGER_DIR, such as ", result.outside);
+  if (!result.file_written_outside.empty())
+    add("files outside $WRINGER_DIR, such as ", result.file_written_outside);
   if (result.mapped_writes) {
     add("a power loss between two writes to the same page of a mapping (mmap), "
         "unless a syscall modifies a file between them");
   }
-  if (result.asynchronous)
+  if (result.tried_async_io)
     out +=
         "io_uring and io_submit were refused, so the program used ordinary "
         "syscalls\n";
@@ -157,12 +158,12 @@ std::string FurtherTestsText(const ProgramCheckResult& result) {
     tests.push_back(absl::StrCat("power loss during recovery (",
                                  Plural(result.recoveries, "time"), ")"));
   }
-  if (result.repeats > 0) {
+  if (result.reruns > 0) {
     tests.push_back(absl::StrCat("power loss during a second run (",
-                                 Plural(result.repeats, "time"), ")"));
+                                 Plural(result.reruns, "time"), ")"));
   }
-  if (result.failing_runs > 0) {
-    tests.push_back(absl::StrCat(Plural(result.failing_runs, "run"),
+  if (result.io_error_runs > 0) {
+    tests.push_back(absl::StrCat(Plural(result.io_error_runs, "run"),
                                  " in which writes or syncs fail"));
   }
   if (!tests.empty()) {
@@ -197,8 +198,8 @@ std::string FurtherTestsText(const ProgramCheckResult& result) {
   return out;
 }
 
-void WriteRealAndScore(const ProgramCheckResult& result,
-                       reports::JsonWriter* out) {
+void WriteRealFsAndScoreResults(const ProgramCheckResult& result,
+                                reports::JsonWriter* out) {
   reports::JsonWriter& json = *out;
   json.Key("real").Array();
   for (const RealFileSystemResult& real : result.real) {
@@ -220,7 +221,7 @@ std::string FindingText(const Style& style, const ProgramCheckOptions& options,
                         const std::vector<std::string>& directories) {
   const ProgramFinding& finding = result.findings[number];
   std::string out = absl::StrCat(
-      style.Colorize(Color::kBad, style.Sign("✗", "x")), " in ",
+      style.Colorize(Color::kBad, style.UnicodeOrAscii("✗", "x")), " in ",
       CountText(finding.states), " of ", Plural(finding.checked, "crash state"),
       finding.during.empty() ? "" : " ", finding.during,
       ", the check fails: ", style.Colorize(Color::kBad, finding.message),
@@ -308,7 +309,7 @@ std::string ClosingText(const Style& style, const ProgramCheckOptions& options,
   const bool failed = verdict == ProgramVerdict::kFail;
   const std::string doubt = failed ? "note: " : "inconclusive: ";
   for (const std::string& what : result.cut_short) warn("cut short: ", what);
-  for (const std::string& what : result.untracked)
+  for (const std::string& what : result.untracked_actions)
     warn(doubt, "not traced: " + what);
   if (result.flaky > 0) {
     warn(doubt, absl::StrCat("the check is flaky: in ",
@@ -318,9 +319,10 @@ std::string ClosingText(const Style& style, const ProgramCheckOptions& options,
   for (const std::string& what : result.inconclusive_reasons) warn(doubt, what);
   if (verdict != ProgramVerdict::kPass) return out;
   // The tests of --also (`further_states`) check only a sample.
-  const bool all = result.coverage.sampled == 0 && result.further_states == 0;
+  const bool all =
+      result.coverage.moments_sampled == 0 && result.further_states == 0;
   return absl::StrCat(
-      out, style.Colorize(Color::kGood, style.Sign("✓", "ok")), " ",
+      out, style.Colorize(Color::kGood, style.UnicodeOrAscii("✓", "ok")), " ",
       result.acknowledgements > 0
           ? "no acknowledged write was lost, and the check"
           : "the check",
@@ -360,7 +362,8 @@ std::vector<std::pair<std::string, std::string>> FindingLines(
   }
   std::vector<std::string> allowed;
   for (std::size_t i = 0; i < options.profiles.size(); ++i) {
-    if (finding.by_profile[i] > 0) allowed.push_back(options.profiles[i]);
+    if (finding.states_by_profile[i] > 0)
+      allowed.push_back(options.profiles[i]);
   }
   if (finding.needs_power_loss) {
     const bool portable = allowed == std::vector<std::string>{"posix-strict"};
@@ -423,17 +426,17 @@ std::string ProgramJson(const ProgramCheckOptions& options,
   json.Field("acknowledgements", result.acknowledgements);
   json.Field("stage", kStages[int(result.coverage.stage)].first);
   json.Field("moments", result.coverage.moments);
-  json.Field("moments_sampled", result.coverage.sampled);
-  json.Field("unread_changes", result.coverage.unread);
+  json.Field("moments_sampled", result.coverage.moments_sampled);
+  json.Field("unread_changes", result.coverage.unread_changes);
   json.Field("accepts_old_folder", result.accepts_initial_state);
   json.Field("checked", result.checked).Field("failed", result.failed);
   json.Field("unstable", result.flaky);
-  json.Field("not_followed", result.untracked);
-  json.Field("written_outside", result.outside);
+  json.Field("not_followed", result.untracked_actions);
+  json.Field("written_outside", result.file_written_outside);
   json.Field("left_running", result.left_running);
-  json.Field("asynchronous_refused", result.asynchronous);
+  json.Field("asynchronous_refused", result.tried_async_io);
   json.Field("mapped_writes", result.mapped_writes);
-  WriteRealAndScore(result, &json);
+  WriteRealFsAndScoreResults(result, &json);
   json.Key("findings").Array();
   for (std::size_t i = 0; i < result.findings.size(); ++i) {
     const ProgramFinding& finding = result.findings[i];
@@ -455,15 +458,15 @@ std::string ProgramJson(const ProgramCheckOptions& options,
     json.Field("missing_sync", finding.fix.what);
     json.Field("advice", finding.advice);
     json.Field("checked_with_sync", finding.fix.checked);
-    json.Field("failed_with_sync", finding.fix.still_fail);
+    json.Field("failed_with_sync", finding.fix.failed_same_cause);
     json.Field("failed_otherwise_with_sync",
                finding.fix.failed -
-                   std::min(finding.fix.failed, finding.fix.still_fail));
+                   std::min(finding.fix.failed, finding.fix.failed_same_cause));
     json.Field("cure_confirmed",
-               finding.fix.complete && finding.fix.still_fail == 0);
+               finding.fix.complete && finding.fix.failed_same_cause == 0);
     json.Key("by_file_system").Object();
     for (std::size_t p = 0; p < options.profiles.size(); ++p) {
-      json.Field(options.profiles[p].c_str(), finding.by_profile[p]);
+      json.Field(options.profiles[p].c_str(), finding.states_by_profile[p]);
     }
     json.End().End();
   }

@@ -25,10 +25,11 @@ constexpr std::size_t kStepsShown = 12;
 
 std::vector<ProgramStep> StepsBefore(const Recording& recording,
                                      const SmallestLoss& loss) {
-  std::set<std::size_t> shown(loss.lost.begin(), loss.lost.end());
+  std::set<std::size_t> shown(loss.lost_operations.begin(),
+                              loss.lost_operations.end());
   const std::set<std::size_t> lost = shown;
-  for (std::size_t i = loss.operation;
-       i > recording.setup && shown.size() < kStepsShown;) {
+  for (std::size_t i = loss.operations_done;
+       i > recording.setup_operations && shown.size() < kStepsShown;) {
     const FileOperation& op = recording.operations[--i];
     // Skip kCreate: the file has no name yet. A later operation names it.
     if (op.kind != FileOperation::Kind::kCreate) shown.insert(i);
@@ -43,8 +44,8 @@ std::vector<ProgramStep> StepsBefore(const Recording& recording,
 
 void AddCounts(const ProgramFinding& more, ProgramFinding* finding) {
   finding->states += more.states;
-  for (std::size_t p = 0; p < more.by_profile.size(); ++p) {
-    finding->by_profile[p] += more.by_profile[p];
+  for (std::size_t p = 0; p < more.states_by_profile.size(); ++p) {
+    finding->states_by_profile[p] += more.states_by_profile[p];
   }
 }
 
@@ -98,19 +99,20 @@ class CauseFinder {
   // fix.
   std::string KeyOf(const ProgramCrash& crash,
                     const std::string& message) const {
-    if (!run_.advice.empty() || crash.operation == 0)
+    if (!run_.advice.empty() || crash.operations_done == 0)
       return MessagePattern(message);
     const auto& all = run_.recording.operations;
-    const std::size_t first =
-        crash.lost > 0 ? crash.first_lost : crash.operation - 1;
+    const std::size_t first = crash.lost_unit_count > 0
+                                  ? crash.first_lost_operation
+                                  : crash.operations_done - 1;
     const bool acknowledged =
         std::any_of(all.begin() + std::ptrdiff_t(first),
-                    all.begin() + std::ptrdiff_t(crash.operation),
+                    all.begin() + std::ptrdiff_t(crash.operations_done),
                     [](const FileOperation& op) {
                       return op.kind == FileOperation::Kind::kAck;
                     });
     return absl::StrCat(MessagePattern(message), "\n", PatternOf(all[first]),
-                        crash.lost > 0 ? " lost" : "",
+                        crash.lost_unit_count > 0 ? " lost" : "",
                         acknowledged ? " acknowledged" : "");
   }
 
@@ -124,7 +126,7 @@ class CauseFinder {
     }
     for (auto& [key, failed] : groups) {
       absl::c_stable_sort(failed, [&](std::size_t a, std::size_t b) {
-        return crashes[a].lost < crashes[b].lost;
+        return crashes[a].lost_unit_count < crashes[b].lost_unit_count;
       });
     }
     return groups;
@@ -141,13 +143,13 @@ class CauseFinder {
   // Small losses come first, because they show a single cause.
   std::tuple<bool, std::size_t, std::size_t> RankOf(std::size_t failed) const {
     const ProgramCrash& crash = run_.states.crashes[failed];
-    return {HasMessage(run_.states.failed.at(failed)), crash.lost,
-            crash.operation};
+    return {HasMessage(run_.states.failed.at(failed)), crash.lost_unit_count,
+            crash.operations_done};
   }
 
   ProgramFinding CountFailures(const std::vector<std::size_t>& failed) const {
-    ProgramFinding finding =
-        FindingOf(run_.states, failed, runner_.search().profiles.size());
+    ProgramFinding finding = FindingOf(
+        run_.states, failed, runner_.search_options().profiles.size());
     finding.checked = checked_;
     finding.during = run_.during;
     return finding;
@@ -155,33 +157,36 @@ class CauseFinder {
 
   absl::Status Explain(const std::string& key,
                        const std::vector<std::size_t>& failed) {
-    LossReducer reducer(run_.recording, run_.acknowledgements, runner_.search(),
-                        &runner_.verifier(), budget_.Fraction(50));
+    LossReducer reducer(run_.recording, run_.acknowledgements,
+                        runner_.search_options(), &runner_.verifier(),
+                        budget_.Fraction(50));
     ProgramFinding finding = CountFailures(failed);
     WR_ASSIGN_OR_RETURN(
         SmallestLoss loss,
         reducer.Reduce(run_.states.crashes[failed.front()], finding.message));
-    SuggestedFix fix = {.cause = key,
+    SuggestedFix fix = {.cause_key = key,
                         .trigger = "",
-                        .sync = "",
+                        .sync_description = "",
                         .advice = run_.advice,
-                        .syncs = {}};
+                        .recording_edit = {}};
     if (run_.advice.empty()) fix = SuggestFix(run_.recording, loss);
-    if (const auto known = by_cause_.find(fix.cause);
+    if (const auto known = by_cause_.find(fix.cause_key);
         known != by_cause_.end()) {
       explained_groups_.insert(key);
       ProgramFinding& same = findings_[known->second];
-      if (fix.sync.empty()) AddCounts(finding, &same);
-      if (!fix.sync.empty()) same.fix.still_fail += failed.size();
+      if (fix.sync_description.empty()) AddCounts(finding, &same);
+      if (!fix.sync_description.empty())
+        same.fix.failed_same_cause += failed.size();
       return absl::OkStatus();
     }
     FillFromLoss(std::move(loss), &finding);
     finding.advice = fix.advice;
-    finding.fix.what = fix.sync;
-    if (fix.sync.empty()) {
+    finding.fix.what = fix.sync_description;
+    if (fix.sync_description.empty()) {
       explained_groups_.insert(key);
     } else {
-      WR_RETURN_IF_ERROR(RetestWithSyncs(std::move(fix.syncs), &finding));
+      WR_RETURN_IF_ERROR(
+          RetestWithSyncs(std::move(fix.recording_edit), &finding));
     }
     Add(fix, std::move(finding));
     return absl::OkStatus();
@@ -190,15 +195,15 @@ class CauseFinder {
   void FillFromLoss(SmallestLoss loss, ProgramFinding* finding) const {
     const Recording& recording = run_.recording;
     finding->message = loss.message;
-    finding->needs_power_loss = !loss.lost.empty();
-    if (loss.operation > recording.setup) {
+    finding->needs_power_loss = !loss.lost_operations.empty();
+    if (loss.operations_done > recording.setup_operations) {
       finding->when = DescribeWithOrigin(
-          recording, recording.operations[loss.operation - 1]);
+          recording, recording.operations[loss.operations_done - 1]);
     }
-    finding->lost = loss.story.lost;
-    finding->kept = loss.story.kept;
+    finding->lost = loss.description.lost;
+    finding->kept = loss.description.kept;
     finding->steps = StepsBefore(recording, loss);
-    finding->saved = runner_.MakeSavedCase(
+    finding->saved_case = runner_.MakeSavedCase(
         std::move(loss.state), run_.acknowledgements[loss.acknowledgements]);
   }
 
@@ -206,14 +211,14 @@ class CauseFinder {
   // one finding.
   void Add(const SuggestedFix& fix, ProgramFinding finding) {
     std::size_t index = findings_.size();
-    if (!fix.sync.empty()) {
+    if (!fix.sync_description.empty()) {
       index = by_trigger_
                   .try_emplace(absl::StrCat(fix.trigger,
                                             MessagePattern(finding.message)),
                                index)
                   .first->second;
     }
-    by_cause_[fix.cause] = index;
+    by_cause_[fix.cause_key] = index;
     if (index == findings_.size())
       return findings_.push_back(std::move(finding));
     ProgramFinding& same = findings_[index];
@@ -228,8 +233,8 @@ class CauseFinder {
     std::vector<std::size_t> all;
     for (const auto& [crash, message] : run_.states.failed)
       all.push_back(crash);
-    std::vector<std::size_t> totals(runner_.search().profiles.size());
-    if (!all.empty()) totals = CountFailures(all).by_profile;
+    std::vector<std::size_t> totals(runner_.search_options().profiles.size());
+    if (!all.empty()) totals = CountFailures(all).states_by_profile;
     totals.push_back(all.size());
     return totals;
   }
@@ -242,9 +247,10 @@ class CauseFinder {
     ApplyEdit(std::move(syncs), &run_.recording);
     WR_ASSIGN_OR_RETURN(
         run_.states,
-        SearchAndCheck(run_.recording, run_.acknowledgements, runner_.search(),
+        SearchAndCheck(run_.recording, run_.acknowledgements,
+                       runner_.search_options(),
                        {.budget = budget_.Fraction(70),
-                        .states = runner_.options().max_states},
+                        .max_states = runner_.options().max_states},
                        &runner_.verifier()));
     TestedSync& fix = finding->fix;
     fix.checked = run_.states.checked();
@@ -257,8 +263,9 @@ class CauseFinder {
     }
     const std::vector<std::size_t> after = FailureTotals();
     for (std::size_t i = 0; i < after.size(); ++i) {
-      std::size_t& count =
-          i + 1 == after.size() ? finding->states : finding->by_profile[i];
+      std::size_t& count = i + 1 == after.size()
+                               ? finding->states
+                               : finding->states_by_profile[i];
       count = std::max(count, before[i] - std::min(before[i], after[i]));
     }
     finding->states = std::min(finding->states, finding->checked);
@@ -305,13 +312,14 @@ ProgramFinding FindingOf(const CheckedStates& states,
                          std::size_t profiles) {
   ProgramFinding finding;
   finding.message = states.failed.at(failed.front());
-  finding.needs_power_loss = states.crashes[failed.front()].lost > 0;
+  finding.needs_power_loss = states.crashes[failed.front()].lost_unit_count > 0;
   finding.states = failed.size();
   finding.checked = states.checked();
-  finding.by_profile.resize(profiles);
+  finding.states_by_profile.resize(profiles);
   for (const std::size_t i : failed) {
     for (std::size_t p = 0; p < profiles; ++p) {
-      finding.by_profile[p] += states.crashes[i].file_systems >> p & 1;
+      finding.states_by_profile[p] +=
+          states.crashes[i].file_system_mask >> p & 1;
     }
   }
   return finding;

@@ -26,18 +26,19 @@ struct LostBytes {
 // command.
 bool HasSeveralCommands(const Recording& recording) {
   const auto& all = recording.operations;
-  return std::any_of(all.begin() + std::ptrdiff_t(recording.setup), all.end(),
-                     [&](const FileOperation& op) {
-                       return op.origin != all[recording.setup].origin;
+  return std::any_of(all.begin() + std::ptrdiff_t(recording.setup_operations),
+                     all.end(), [&](const FileOperation& op) {
+                       return op.command_index !=
+                              all[recording.setup_operations].command_index;
                      });
 }
 
 // Returns "  (save.c:5 in save_state)" if the source line is known. Otherwise
 // returns "  (git pack-refs)", or "" if there is only one command.
 std::string CommandOf(const Recording& recording, const FileOperation& op) {
-  const std::string& line = op.place.line;
+  const std::string& line = op.caller_location.source_line;
   if (!line.empty()) return absl::StrCat("  (", line, ")");
-  const std::string& command = recording.command_lines[op.origin];
+  const std::string& command = recording.command_lines[op.command_index];
   if (command.empty() || !HasSeveralCommands(recording)) return "";
   // Remove the directory of the program, and shorten a long command.
   const std::size_t program = command.substr(0, command.find(' ')).rfind('/');
@@ -77,7 +78,7 @@ class LossDescriber {
       // Leave out the last operation: it is mentioned anyway, as the moment of
       // the power loss.
       if (any_lost_ && unit.kind == UnitKind::kName &&
-          replay_.OperationOf(unit.seq) + 1 != replay_.done()) {
+          replay_.OperationOf(unit.seq) + 1 != replay_.operations_done()) {
         description_.kept.push_back(
             DescribeWithOrigin(recording_, CauseOf(unit)));
       }

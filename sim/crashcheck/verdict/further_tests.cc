@@ -23,8 +23,8 @@ namespace {
 // fail; states of each such run; states with other times.
 constexpr std::size_t kMaxRecoveryTests = 8;
 constexpr std::size_t kMaxCandidateStates = 400;
-constexpr std::size_t kFailingRuns = 32;
-constexpr std::size_t kFurtherStates = 48;
+constexpr std::size_t kMaxIoErrorRuns = 32;
+constexpr std::size_t kMaxStatesPerExtraRun = 48;
 constexpr std::size_t kMaxMtimeStates = 24;
 
 // Returns the numbers below `count` in the order in which an extra test tries
@@ -60,16 +60,16 @@ class FurtherTests {
     const std::string times = "the modification time test";
     WR_RETURN_IF_ERROR(NoteIfTimedOut(times, CheckTimes(/*old=*/true)));
     WR_RETURN_IF_ERROR(NoteIfTimedOut(times, CheckTimes(/*old=*/false)));
-    if (options_.also_recovery) {
+    if (options_.test_crash_in_recovery) {
       WR_RETURN_IF_ERROR(
           NoteIfTimedOut("--also recovery",
                          ForEachPassingState(&FurtherTests::CheckRecovery)));
     }
-    if (options_.also_rerun)
+    if (options_.test_rerun)
       WR_RETURN_IF_ERROR(NoteIfTimedOut("--also again", CheckReruns()));
-    if (options_.also_full_disk)
+    if (options_.test_full_disk)
       WR_RETURN_IF_ERROR(NoteIfTimedOut("--also full", CheckFullDisk()));
-    for (const std::string& name : options_.real) {
+    for (const std::string& name : options_.real_file_systems) {
       WR_RETURN_IF_ERROR(
           NoteIfTimedOut("--real " + name, TestOnRealFileSystem(name, false)));
       WR_RETURN_IF_ERROR(
@@ -111,11 +111,12 @@ class FurtherTests {
     }
     WR_ASSIGN_OR_RETURN(
         const CheckedStates states,
-        CheckStates(run_.recording, run_.acknowledgements, runner_.search(),
-                    std::move(crashes), budget_, &runner_.verifier()));
+        CheckStates(run_.recording, run_.acknowledgements,
+                    runner_.search_options(), std::move(crashes), budget_,
+                    &runner_.verifier()));
     result_.mtime_states += states.checked();
-    result_.flaky += states.flaky;
-    result_.slow += states.slow;
+    result_.flaky += states.flaky_count;
+    result_.slow += states.slow_count;
     if (!states.failed.empty())
       WR_RETURN_IF_ERROR(NoteTimeFinding(states, old));
     return states.complete ? absl::OkStatus() : absl::DeadlineExceededError("");
@@ -140,8 +141,8 @@ class FurtherTests {
     const ProgramCrash& crash = states.crashes[failed.front()];
     WR_ASSIGN_OR_RETURN(
         DurableImage state,
-        CrashReplay(run_.recording, runner_.search()).StateOf(crash));
-    finding.saved = runner_.MakeSavedCase(
+        CrashReplay(run_.recording, runner_.search_options()).StateOf(crash));
+    finding.saved_case = runner_.MakeSavedCase(
         std::move(state), run_.acknowledgements[crash.acknowledgements]);
     result_.findings.push_back(std::move(finding));
     return absl::OkStatus();
@@ -154,7 +155,7 @@ class FurtherTests {
   // Runs `test` on some states that pass the check. They also differ in files
   // that the check does not read, because the program may read them.
   absl::Status ForEachPassingState(Test test) {
-    CrashSearch search(run_.recording, runner_.search());
+    CrashSearch search(run_.recording, runner_.search_options());
     std::vector<std::string> names;
     WR_RETURN_IF_ERROR(search.Run(
         ReadSet::Everything(),
@@ -166,7 +167,7 @@ class FurtherTests {
           return names.size() >= kMaxCandidateStates || budget_.IsOver();
         }));
     WR_RETURN_IF_ERROR(CheckBudget());
-    CrashReplay replay(run_.recording, runner_.search());
+    CrashReplay replay(run_.recording, runner_.search_options());
     std::size_t done = 0;
     for (const std::size_t i : DistinctKindsFirst(
              names.size(), [&](std::size_t n) { return names[n]; })) {
@@ -178,7 +179,7 @@ class FurtherTests {
       WR_ASSIGN_OR_RETURN(
           const CheckOutcome verdict,
           runner_.verifier().Check(state, acknowledgements, budget_));
-      if (!verdict.good) continue;
+      if (!verdict.passed) continue;
       WR_RETURN_IF_ERROR(runner_.Restore(state, acknowledgements));
       WR_ASSIGN_OR_RETURN(const bool counts, (this->*test)(crash, state));
       done += counts;
@@ -195,7 +196,8 @@ class FurtherTests {
         options_.verify, {}, runner_.timeout_seconds(), budget_, &recovery));
     result_.slow += recovery.recording.timed_out;
     // If the recovery changes no file, a second power loss has no effect.
-    if (recovery.recording.operations.size() == recovery.recording.setup)
+    if (recovery.recording.operations.size() ==
+        recovery.recording.setup_operations)
       return false;
     ++result_.recoveries;
     // The verify command may write more data and append its own
@@ -210,8 +212,8 @@ class FurtherTests {
   absl::Status CheckReruns() {
     WR_RETURN_IF_ERROR(CheckBudget());
     const std::size_t end = run_.recording.operations.size();
-    CrashReplay replays(run_.recording, runner_.search());
-    WR_ASSIGN_OR_RETURN(Replay* const replay, replays.At({}, end));
+    CrashReplay replays(run_.recording, runner_.search_options());
+    WR_ASSIGN_OR_RETURN(Replay* const replay, replays.ReplayAt({}, end));
     WR_RETURN_IF_ERROR(
         runner_.Restore(WithModificationTimes(run_.recording, end,
                                               replay->disk().VisibleImage()),
@@ -243,7 +245,7 @@ class FurtherTests {
       ReportFailedRerun(crash, state, repeat.last_output);
       return repeat.recording.timed_out;
     }
-    ++result_.repeats;
+    ++result_.reruns;
     repeat.CollectAcks(result_.acknowledgements == 0);
     WR_RETURN_IF_ERROR(CheckRun(&repeat));
     return true;
@@ -259,25 +261,25 @@ class FurtherTests {
     }
     finding.during = "after recovery";
     finding.states = finding.checked = 1;
-    finding.by_profile.resize(options_.profiles.size());
-    finding.by_profile[crash.file_system] = 1;
-    finding.needs_power_loss = crash.lost > 0;
+    finding.states_by_profile.resize(options_.profiles.size());
+    finding.states_by_profile[crash.file_system] = 1;
+    finding.needs_power_loss = crash.lost_unit_count > 0;
     finding.advice =
         "make the program remove or reuse what an interrupted run leaves "
         "behind, such "
         "as lock files and temporary files";
-    finding.saved = runner_.MakeSavedCase(
+    finding.saved_case = runner_.MakeSavedCase(
         state, run_.acknowledgements[crash.acknowledgements]);
-    finding.saved.verify =
+    finding.saved_case.verify_command =
         absl::StrCat("(", options_.verify, ") && (", options_.run, ")");
-    finding.saved.timeout_seconds = runner_.timeout_seconds();
+    finding.saved_case.timeout_seconds = runner_.timeout_seconds();
     result_.findings.push_back(std::move(finding));
   }
 
   absl::Status CheckFullDisk() {
     if (std::ranges::any_of(run_.recording.operations,
                             &FileOperation::moved_in)) {
-      result_.untracked.push_back(
+      result_.untracked_actions.push_back(
           "failing writes and syncs of a file that was moved in. Create it "
           "in $WRINGER_DIR");
     }
@@ -314,7 +316,7 @@ class FurtherTests {
       return op == nullptr ? "call" : Describe(*op);
     };
     std::vector<std::size_t> order = DistinctKindsFirst(calls, describe);
-    order.resize(std::min(calls, kFailingRuns));
+    order.resize(std::min(calls, kMaxIoErrorRuns));
     for (const std::size_t from : order) {
       WR_RETURN_IF_ERROR(runner_.SetUp(budget_));
       TestedRun run;
@@ -335,7 +337,7 @@ class FurtherTests {
       WR_RETURN_IF_ERROR(runner_.Trace(options_.run, {kind, from},
                                        runner_.timeout_seconds(), budget_,
                                        &run));
-      ++result_.failing_runs;
+      ++result_.io_error_runs;
       // If the program makes no explicit acknowledgements, exit code 0 counts
       // as an acknowledgement.
       run.CollectAcks(run.recording.exit_code == 0 &&
@@ -347,20 +349,21 @@ class FurtherTests {
 
   absl::Status CheckRun(TestedRun* run) {
     WR_RETURN_IF_ERROR(
-        runner_.CompareReplay(*run, &result_.untracked).status());
+        runner_.VerifyReplay(*run, &result_.untracked_actions).status());
     const bool fewer =
-        options_.max_states > 0 && options_.max_states < kFurtherStates;
-    const std::size_t states = fewer ? options_.max_states : kFurtherStates;
+        options_.max_states > 0 && options_.max_states < kMaxStatesPerExtraRun;
+    const std::size_t states =
+        fewer ? options_.max_states : kMaxStatesPerExtraRun;
     WR_ASSIGN_OR_RETURN(
-        run->states,
-        SearchAndCheck(run->recording, run->acknowledgements, runner_.search(),
-                       {.budget = budget_, .states = states},
-                       &runner_.verifier()));
+        run->states, SearchAndCheck(run->recording, run->acknowledgements,
+                                    runner_.search_options(),
+                                    {.budget = budget_, .max_states = states},
+                                    &runner_.verifier()));
     if (fewer && !run->states.complete)
       NoteCutShort("--also needs more crash states than --runs allows");
     result_.further_states += run->states.checked();
-    result_.flaky += run->states.flaky;
-    result_.slow += run->states.slow;
+    result_.flaky += run->states.flaky_count;
+    result_.slow += run->states.slow_count;
     WR_RETURN_IF_ERROR(FindCauses(&runner_, run, budget_, &result_.findings));
     return CheckBudget();
   }
@@ -368,10 +371,10 @@ class FurtherTests {
   absl::Status TestOnRealFileSystem(const std::string& file_system,
                                     bool reordering) {
     WR_RETURN_IF_ERROR(CheckBudget());
-    ClearDirectory(runner_.home().directory());
+    ClearDirectory(runner_.work_directory().directory());
     TraceOptions run{runner_.CommandInDirectory(options_.run)};
-    run.acks = runner_.home().acks();
-    run.printed_acks = options_.printed_acks;
+    run.acks_path = runner_.work_directory().acks();
+    run.printed_ack_pattern = options_.ack_pattern;
     RealFileSystemResult real;
     real.file_system = file_system;
     real.reordering = reordering;
@@ -389,7 +392,7 @@ class FurtherTests {
                           runner_.verifier().Check(
                               crash.state, crash.acknowledgements, budget_));
       ++noted.crashes;
-      if (verdict.good) continue;
+      if (verdict.passed) continue;
       if (noted.failed++ == 0) noted.message = verdict.message;
       for (ProgramFinding& finding : result_.findings) {
         if (MessagePattern(finding.message) ==

@@ -81,14 +81,14 @@ class ProgramCheck {
     WR_RETURN_IF_ERROR(TraceRun());
     const Recording& recording = run_.recording;
     WR_ASSIGN_OR_RETURN(DurableImage last,
-                        runner_.CompareReplay(run_, &result_.untracked));
+                        runner_.VerifyReplay(run_, &result_.untracked_actions));
     last = WithModificationTimes(recording, recording.operations.size(),
                                  std::move(last));
     ProgramCrash start;
-    start.operation = recording.setup;
+    start.operations_done = recording.setup_operations;
     WR_ASSIGN_OR_RETURN(
         const DurableImage first,
-        CrashReplay(recording, runner_.search()).StateOf(start));
+        CrashReplay(recording, runner_.search_options()).StateOf(start));
     WR_RETURN_IF_ERROR(runner_.StartVerifier(first));
     WR_RETURN_IF_ERROR(
         CheckAcceptsIntactStates(&runner_, run_, first, last, budget_));
@@ -115,16 +115,16 @@ class ProgramCheck {
     WR_RETURN_IF_ERROR(runner_.Trace(options_.run, {}, limit, Budget(), &run_));
     runner_.RaiseTimeoutFor(Budget::NowMs() - start);
     const auto& all = recording.operations;
-    for (std::size_t i = recording.setup; i < all.size(); ++i) {
+    for (std::size_t i = recording.setup_operations; i < all.size(); ++i) {
       result_.acknowledgements += all[i].kind == FileOperation::Kind::kAck;
       result_.syncs += all[i].is_sync();
     }
-    result_.operations =
-        all.size() - recording.setup - result_.acknowledgements - result_.syncs;
-    result_.asynchronous = recording.asynchronous;
-    result_.mapped_writes = recording.mapped_writes;
-    result_.left_running = LeftRunningText(recording.left_running);
-    result_.outside = FirstFileWrittenOutside(runner_, recording);
+    result_.operations = all.size() - recording.setup_operations -
+                         result_.acknowledgements - result_.syncs;
+    result_.tried_async_io = recording.requested_async_io;
+    result_.mapped_writes = recording.has_mapped_writes;
+    result_.left_running = LeftRunningText(recording.leftover_processes);
+    result_.file_written_outside = FirstFileWrittenOutside(runner_, recording);
     run_.CollectAcks(result_.acknowledgements == 0 && !recording.timed_out);
     if (!recording.timed_out) return CheckProgramExit();
     result_.cut_short.push_back(absl::StrCat(
@@ -140,7 +140,7 @@ class ProgramCheck {
   // kFailedPrecondition if the program failed, or did nothing to test.
   absl::Status CheckProgramExit() const {
     std::string last_output = run_.last_output;
-    if (result_.asynchronous) {
+    if (result_.tried_async_io) {
       absl::StrAppend(&last_output, last_output.empty() ? "" : ". ",
                       "It requested asynchronous I/O (io_uring or io_submit), "
                       "which is refused because it cannot be traced. Disable "
@@ -151,14 +151,14 @@ class ProgramCheck {
     if (result_.operations == 0) {
       return absl::FailedPreconditionError(absl::StrCat(
           "--run changed nothing in its directory, $WRINGER_DIR",
-          result_.outside.empty()
+          result_.file_written_outside.empty()
               ? ""
-              : absl::StrCat(", but it wrote ", result_.outside,
+              : absl::StrCat(", but it wrote ", result_.file_written_outside,
                              ". Make it use the directory, for instance with "
                              "HOME=$WRINGER_DIR"),
           result_.left_running.empty() ? "" : ". ", result_.left_running));
     }
-    if (result_.acknowledgements == 0 && !options_.printed_acks.empty()) {
+    if (result_.acknowledgements == 0 && !options_.ack_pattern.empty()) {
       return absl::FailedPreconditionError(
           "--ack matches no complete line that --run printed");
     }
@@ -166,8 +166,9 @@ class ProgramCheck {
   }
 
   absl::Status Test() {
-    const bool further = options_.also_recovery || options_.also_rerun ||
-                         options_.also_full_disk || !options_.real.empty();
+    const bool further = options_.test_crash_in_recovery ||
+                         options_.test_rerun || options_.test_full_disk ||
+                         !options_.real_file_systems.empty();
     const Budget budget =
         budget_.Fraction(further ? kPercentBeforeFurtherTests : 100);
     const auto note = [this](const CheckedStates& states) {
@@ -177,14 +178,15 @@ class ProgramCheck {
     };
     WR_ASSIGN_OR_RETURN(
         run_.states,
-        SearchAndCheck(run_.recording, run_.acknowledgements, runner_.search(),
+        SearchAndCheck(run_.recording, run_.acknowledgements,
+                       runner_.search_options(),
                        {.budget = budget,
                         .percent_after_failure = kPercentAfterFailure,
-                        .states = options_.max_states},
+                        .max_states = options_.max_states},
                        &runner_.verifier(), note));
     result_.coverage = run_.states.coverage;
-    result_.flaky = run_.states.flaky;
-    result_.slow = run_.states.slow;
+    result_.flaky = run_.states.flaky_count;
+    result_.slow = run_.states.slow_count;
     result_.complete = run_.states.complete;
     if (!result_.complete) {
       result_.cut_short.push_back(
@@ -223,8 +225,8 @@ ProgramVerdict VerdictOf(const ProgramCheckResult& result) {
   if (!result.findings.empty() || absl::c_any_of(result.real, failed)) {
     return ProgramVerdict::kFail;
   }
-  if (!result.inconclusive_reasons.empty() || !result.untracked.empty() ||
-      result.flaky > 0) {
+  if (!result.inconclusive_reasons.empty() ||
+      !result.untracked_actions.empty() || result.flaky > 0) {
     return ProgramVerdict::kInconclusive;
   }
   return result.cut_short.empty() ? ProgramVerdict::kPass

@@ -47,11 +47,11 @@ struct ProgramCheckOptions {
   std::string setup;   // runs first; its result counts as synced
   std::string run;     // the program
   std::string verify;  // must exit with 0 if all acknowledged data is there
-  // Acknowledgements that `run` prints: see PrintedAcks. Empty: it writes them
-  // to $WRINGER_ACKS.
-  std::string printed_acks;
+  // Acknowledgements that `run` prints: see PrintedAckCollector. Empty: it
+  // writes them to $WRINGER_ACKS.
+  std::string ack_pattern;
   // Where a command may find scripts of the user: $WRINGER_FROM.
-  std::string from;
+  std::string user_directory;
   std::vector<std::string> profiles = {"ext4-ordered", "xfs-like", "btrfs"};
   std::size_t states_per_point = 64;
   std::size_t max_states = 0;  // for one search; 0: no limit
@@ -60,19 +60,20 @@ struct ProgramCheckOptions {
   int verify_seconds = 30;  // for one check
   bool host_network = false;
   // Real file systems on which the findings are repeated: ext4, xfs, btrfs.
-  std::vector<std::string> real;
-  bool also_recovery = false;   // a second power loss during the recovery
-  bool also_rerun = false;      // `run` a second time, after the recovery
-  bool also_full_disk = false;  // a full disk, and syncs that fail
+  std::vector<std::string> real_file_systems;
+  // A second power loss during the recovery.
+  bool test_crash_in_recovery = false;
+  bool test_rerun = false;      // `run` a second time, after the recovery
+  bool test_full_disk = false;  // a full disk, and syncs that fail
   bool score = false;           // after a pass: see score.h
 };
 
 // A missing sync, tested by adding it to the recording.
 struct TestedSync {
-  std::string what;                 // empty: no missing sync was found
-  std::size_t checked = 0;          // states checked with the sync added
-  std::size_t failed = 0;           // of these, for any reason
-  std::size_t still_fail = 0;       // of these, for the same cause
+  std::string what;                   // empty: no missing sync was found
+  std::size_t checked = 0;            // states checked with the sync added
+  std::size_t failed = 0;             // of these, for any reason
+  std::size_t failed_same_cause = 0;  // of these, for the same cause
   bool complete = false;            // the retest reached the end of its search
   bool with_earlier_fixes = false;  // it also had the syncs of earlier findings
 };
@@ -89,8 +90,9 @@ struct ProgramFinding {
   std::string message;
   std::string during;  // names an extra test: "during recovery from ..."
   std::size_t states = 0;
-  std::size_t checked = 0;              // states checked in the same test
-  std::vector<std::size_t> by_profile;  // `states`, counted per file system
+  std::size_t checked = 0;  // states checked in the same test
+  // `states`, counted per file system.
+  std::vector<std::size_t> states_by_profile;
   std::string when;  // the last operation before the power loss
   std::vector<std::string> lost;
   // See LossDescription::kept.
@@ -100,9 +102,9 @@ struct ProgramFinding {
   bool needs_power_loss = true;
   TestedSync fix;
   std::string advice;  // replaces `fix` where no sync helps
-  std::vector<std::string>
-      reproduced_on;  // real file systems with this failure
-  SavedCase saved;    // the smallest state
+  // Real file systems with this failure.
+  std::vector<std::string> reproduced_on;
+  SavedCase saved_case;  // the smallest state
 };
 
 // The result of power losses on a real, not simulated, file system.
@@ -143,10 +145,12 @@ struct ProgramCheckResult {
   bool accepts_initial_state = false;
   bool finding_causes = false;  // checks are done; causes are being searched
   // Actions of the program that could not be recorded or replayed exactly.
-  std::vector<std::string> untracked;
-  std::string outside;  // a file elsewhere that the program wrote; empty: none
-  bool asynchronous = false;   // tried io_uring or io_submit (both are refused)
-  bool mapped_writes = false;  // see Recording::mapped_writes
+  std::vector<std::string> untracked_actions;
+  // A file elsewhere that the program wrote; empty: none.
+  std::string file_written_outside;
+  bool tried_async_io =
+      false;                   // tried io_uring or io_submit (both are refused)
+  bool mapped_writes = false;  // see Recording::has_mapped_writes
   // Says which processes were killed at the end of `run`; empty: none.
   std::string left_running;
   // Findings that need no power loss come first.
@@ -154,9 +158,9 @@ struct ProgramCheckResult {
   std::vector<RealFileSystemResult> real;
   std::vector<SyncChange> score;
   std::size_t recoveries = 0;      // recoveries tested with a second power loss
-  std::size_t repeats = 0;         // reruns of `run` after a recovery
+  std::size_t reruns = 0;          // reruns of `run` after a recovery
   std::string rerun_problem;       // why `run` cannot be repeated
-  std::size_t failing_runs = 0;    // runs with failing writes or syncs
+  std::size_t io_error_runs = 0;   // runs with failing writes or syncs
   std::size_t further_states = 0;  // checked in these extra runs
   std::size_t mtime_states = 0;   // checked again with other modification times
   std::int64_t milliseconds = 0;  // real time for the whole test
@@ -171,7 +175,7 @@ enum class ProgramVerdict : std::uint8_t {
 };
 ProgramVerdict VerdictOf(const ProgramCheckResult& result);
 
-// kInvalidArgument: `printed_acks` is invalid. kNotFound: a profile is unknown.
+// kInvalidArgument: `ack_pattern` is invalid. kNotFound: a profile is unknown.
 // kFailedPrecondition: the test is impossible, for example because a command
 // fails without any crash, the program changes nothing, or this system does not
 // permit ptrace. kDataLoss: the replay differs from the real directory.

@@ -81,21 +81,22 @@ absl::Status CommandStatus(Slice option, int code,
                    last_output.empty() ? "" : absl::StrCat(": ", last_output)));
 }
 
-int TimeoutAfter(std::int64_t milliseconds) {
+int TimeoutSecondsFor(std::int64_t milliseconds) {
   return int(kTimeoutFactor * milliseconds / 1000);
 }
 
 ProgramRunner::ProgramRunner(const ProgramCheckOptions& options,
                              std::unique_ptr<WorkDirectory> home)
     : options_(options),
-      search_{options.profiles, options.states_per_point},
+      search_options_{options.profiles, options.states_per_point},
       work_directory_(std::move(home)),
       timeout_seconds_(options.verify_seconds) {}
 
 ShellCommand ProgramRunner::CommandInDirectory(
     const std::string& command) const {
   return {command, work_directory_->directory(),
-          work_directory_->Environment(options_.from), options_.host_network};
+          work_directory_->Environment(options_.user_directory),
+          options_.host_network};
 }
 
 absl::Status ProgramRunner::SetUp(Budget budget) {
@@ -128,15 +129,15 @@ absl::Status ProgramRunner::RunUntraced(Slice option,
 absl::Status ProgramRunner::Run(Slice option, const std::string& command,
                                 int seconds, Budget budget) {
   SandboxOptions sandbox{CommandInDirectory(command)};
-  sandbox.output = ::memfd_create("output", MFD_CLOEXEC);
+  sandbox.output_descriptor = ::memfd_create("output", MFD_CLOEXEC);
   WR_ASSIGN_OR_RETURN(const pid_t process, StartInSandbox(sandbox));
   const bool late = !EndsWithin(process, budget.SecondsLeftUpTo(seconds));
   if (late) KillSandbox(process);
   int status = 0;
   ::waitpid(process, &status, 0);
   const std::string last_output =
-      late ? TimeoutMessage(seconds) : LastLine(sandbox.output);
-  ::close(sandbox.output);
+      late ? TimeoutMessage(seconds) : LastLine(sandbox.output_descriptor);
+  ::close(sandbox.output_descriptor);
   if (late && budget.IsOver()) return absl::DeadlineExceededError(option);
   return CommandStatus(option, WIFEXITED(status) ? WEXITSTATUS(status) : 1,
                        last_output);
@@ -146,36 +147,36 @@ absl::Status ProgramRunner::Trace(const std::string& command,
                                   const SyscallFaultPlan& failing, int seconds,
                                   Budget budget, TestedRun* run) {
   TraceOptions trace{CommandInDirectory(command)};
-  trace.acks = work_directory_->acks();
+  trace.acks_path = work_directory_->acks();
   for (auto& variable :
        WriteSourceLineHooks(work_directory_->path() + "/lines")) {
     trace.environment.push_back(std::move(variable));
   }
-  trace.output = ::memfd_create("output", MFD_CLOEXEC);
-  if (command == options_.run) trace.printed_acks = options_.printed_acks;
-  trace.failing = failing;
+  trace.output_fd = ::memfd_create("output", MFD_CLOEXEC);
+  if (command == options_.run) trace.printed_ack_pattern = options_.ack_pattern;
+  trace.fault_plan = failing;
   trace.timeout_seconds = budget.SecondsLeftUpTo(seconds);
   const absl::Status traced = TraceProgram(trace, &run->recording);
   const bool late = run->recording.timed_out;
-  run->last_output = late ? TimeoutMessage(seconds) : LastLine(trace.output);
-  ::close(trace.output);
+  run->last_output = late ? TimeoutMessage(seconds) : LastLine(trace.output_fd);
+  ::close(trace.output_fd);
   if (late && budget.IsOver()) return absl::DeadlineExceededError(command);
   return traced;
 }
 
-absl::StatusOr<DurableImage> ProgramRunner::CompareReplay(
+absl::StatusOr<DurableImage> ProgramRunner::VerifyReplay(
     const TestedRun& run, std::vector<std::string>* untracked) {
   const auto& all = run.recording.operations;
-  std::vector<std::string> found = run.recording.untracked;
+  std::vector<std::string> found = run.recording.untracked_actions;
   // Only a sync of a byte range needs a replay on each file system.
   const bool in_part = absl::c_any_of(
-      all, [](const FileOperation& op) { return !op.synced.is_whole(); });
-  CrashReplay replays(run.recording, search_);
+      all, [](const FileOperation& op) { return !op.synced_range.is_whole(); });
+  CrashReplay replays(run.recording, search_options_);
   Replay* replay = nullptr;
   ProgramCrash end;
   for (; end.file_system < (in_part ? options_.profiles.size() : 1);
        ++end.file_system) {
-    WR_ASSIGN_OR_RETURN(replay, replays.At(end, all.size()));
+    WR_ASSIGN_OR_RETURN(replay, replays.ReplayAt(end, all.size()));
     if (replay->widened_sync() == nullptr) continue;
     found.push_back(absl::StrCat(
         "the ", Describe(*replay->widened_sync()),
@@ -186,7 +187,7 @@ absl::StatusOr<DurableImage> ProgramRunner::CompareReplay(
   }
   DurableImage last = replay->disk().VisibleImage();
   const std::string difference =
-      DifferenceFrom(last, work_directory_->directory());
+      DescribeStateDifference(last, work_directory_->directory());
   if (!difference.empty()) return absl::DataLossError(difference);
   for (std::string& what : found) {
     const auto is_same = [&](const std::string& known) {
@@ -202,8 +203,8 @@ absl::StatusOr<DurableImage> ProgramRunner::CompareReplay(
 absl::Status ProgramRunner::StartVerifier(const DurableImage& first) {
   VerifierOptions verify;
   verify.command = options_.verify;
-  verify.home = work_directory_->path();
-  verify.environment = work_directory_->Environment(options_.from);
+  verify.work_directory = work_directory_->path();
+  verify.environment = work_directory_->Environment(options_.user_directory);
   verify.timeout_seconds = options_.verify_seconds;
   verify.host_network = options_.host_network;
   if (PagesOf(first) > kLargeDirectoryPages) {
@@ -217,14 +218,18 @@ absl::Status ProgramRunner::StartVerifier(const DurableImage& first) {
 }
 
 void ProgramRunner::RaiseTimeoutFor(std::int64_t milliseconds) {
-  timeout_seconds_ = std::max(timeout_seconds_, TimeoutAfter(milliseconds));
+  timeout_seconds_ =
+      std::max(timeout_seconds_, TimeoutSecondsFor(milliseconds));
 }
 
 SavedCase ProgramRunner::MakeSavedCase(DurableImage state,
                                        std::string acknowledgements) const {
-  return {
-      std::move(state), std::move(acknowledgements),  options_.verify,
-      options_.from,    verifier_->timeout_seconds(), options_.host_network};
+  return {std::move(state),
+          std::move(acknowledgements),
+          options_.verify,
+          options_.user_directory,
+          verifier_->timeout_seconds(),
+          options_.host_network};
 }
 
 }  // namespace wringer::sim

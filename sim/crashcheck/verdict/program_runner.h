@@ -43,8 +43,8 @@ class ProgramRunner {
                 std::unique_ptr<WorkDirectory> home);
 
   const ProgramCheckOptions& options() const { return options_; }
-  const CrashSearchOptions& search() const { return search_; }
-  const WorkDirectory& home() const { return *work_directory_; }
+  const CrashSearchOptions& search_options() const { return search_options_; }
+  const WorkDirectory& work_directory() const { return *work_directory_; }
   // REQUIRES: StartVerifier has succeeded.
   Verifier& verifier() { return *verifier_; }
   ShellCommand CommandInDirectory(const std::string& command) const;
@@ -66,7 +66,7 @@ class ProgramRunner {
   // Returns the last state of `run`, or kDataLoss if it differs from the
   // directory. Adds to `untracked` what the tracer or the virtual disk could
   // not follow.
-  absl::StatusOr<DurableImage> CompareReplay(
+  absl::StatusOr<DurableImage> VerifyReplay(
       const TestedRun& run, std::vector<std::string>* untracked);
 
   // `first`: the state after the setup.
@@ -85,14 +85,14 @@ class ProgramRunner {
                    Budget budget);
 
   const ProgramCheckOptions& options_;
-  const CrashSearchOptions search_;
+  const CrashSearchOptions search_options_;
   const std::unique_ptr<WorkDirectory> work_directory_;
   std::unique_ptr<Verifier> verifier_;
   int timeout_seconds_;
 };
 
 // The timeout for a command that took `milliseconds` without a crash.
-int TimeoutAfter(std::int64_t milliseconds);
+int TimeoutSecondsFor(std::int64_t milliseconds);
 
 }  // namespace wringer::sim
 

@@ -134,7 +134,7 @@ class RealDevice {
   // back.
   void StartWriteBack() {
     if (reordering_disk_ == nullptr || copies() >= kMaxImageCopies) return;
-    reordering_disk_->Hold([this] {
+    reordering_disk_->HoldWrites([this] {
       std::error_code error;
       for (std::filesystem::recursive_directory_iterator
                at(run_.directory, error),
@@ -166,7 +166,7 @@ class RealDevice {
     }
     ::close(file);
     CopyImage();
-    if (reordering_disk_ != nullptr) reordering_disk_->Release();
+    if (reordering_disk_ != nullptr) reordering_disk_->ReleaseWrites();
   }
 
   absl::StatusOr<std::vector<RealCrash>> Recover() {
@@ -191,12 +191,12 @@ class RealDevice {
   void CopyImage() {
     const std::string copy = absl::StrCat(device_, ".", copies_.size());
     if (RunShellCommand("cp --sparse=always", {device_, copy}).ok()) {
-      copies_.emplace_back(copy, ReadText(run_.acks));
+      copies_.emplace_back(copy, ReadText(run_.acks_path));
     }
   }
 
   absl::Status Unmount() {
-    if (reordering_disk_ != nullptr) reordering_disk_->Release();
+    if (reordering_disk_ != nullptr) reordering_disk_->ReleaseWrites();
     absl::Status status = RunShellCommand("umount", {run_.directory});
     status.Update(RunShellCommand("umount", {mounted_}));
     reordering_disk_ = nullptr;
@@ -228,10 +228,10 @@ class RealDevice {
   const std::string work_directory_;
   const std::string device_;
   const std::string mounted_;
-  std::unique_ptr<ReorderingDisk>
-      reordering_disk_;  // null: the disk keeps the order
-  std::vector<std::pair<std::string, std::string>>
-      copies_;  // with acknowledgements
+  // null: the disk keeps the order.
+  std::unique_ptr<ReorderingDisk> reordering_disk_;
+  // With acknowledgements.
+  std::vector<std::pair<std::string, std::string>> copies_;
 };
 
 absl::Status RunSetup(const std::string& setup, const ShellCommand& run) {
@@ -262,12 +262,12 @@ absl::StatusOr<std::vector<RealCrash>> CrashRealFileSystem(
   RealDevice device(file_system, run);
   WR_RETURN_IF_ERROR(device.Prepare(reordering));
   WR_RETURN_IF_ERROR(RunSetup(setup, run));
-  (void)!::truncate(run.acks.c_str(), 0);
+  (void)!::truncate(run.acks_path.c_str(), 0);
   const int directory = ::open(run.directory.c_str(), O_RDONLY | O_CLOEXEC);
   ::syncfs(directory);
   ::close(directory);
   TraceOptions trace = run;
-  trace.output = ::memfd_create("output", MFD_CLOEXEC);
+  trace.output_fd = ::memfd_create("output", MFD_CLOEXEC);
   trace.timeout_seconds =
       budget.SecondsLeftUpTo(std::numeric_limits<int>::max());
   trace.on_ack = [&] { device.CutPower(); };
@@ -280,12 +280,12 @@ absl::StatusOr<std::vector<RealCrash>> CrashRealFileSystem(
   }
   Recording recording;
   const absl::Status traced = TraceProgram(trace, &recording);
-  ::close(trace.output);
+  ::close(trace.output_fd);
   WR_RETURN_IF_ERROR(traced);
   if (recording.timed_out) return absl::DeadlineExceededError("--run");
-  if (ReadText(run.acks)
+  if (ReadText(run.acks_path)
           .empty()) {  // the exit counts as the only acknowledgement
-    WR_RETURN_IF_ERROR(WriteText(run.acks, "done\n", O_APPEND));
+    WR_RETURN_IF_ERROR(WriteText(run.acks_path, "done\n", O_APPEND));
     device.CutPower();
   }
   return device.Recover();

@@ -35,7 +35,7 @@ namespace {
 constexpr std::uint32_t kMaxWriteBytes = 128 << 10;
 constexpr int kTickMs = 10;
 constexpr int kIdleTicks = 100;
-constexpr int kArrivalMs = 100;
+constexpr int kWriteArrivalWaitMs = 100;
 
 template <typename T>
 Slice BytesOf(const T& value) {
@@ -183,17 +183,17 @@ ReorderingDisk::~ReorderingDisk() {
   ::munmap(control_, sizeof(ReorderingDiskControl));
 }
 
-void ReorderingDisk::Hold(absl::FunctionRef<void()> start) {
+void ReorderingDisk::HoldWrites(absl::FunctionRef<void()> start) {
   control_->holding = true;
   start();
   for (std::uint32_t before = control_->held - 1; before != control_->held;) {
     before = control_->held;
-    ::poll(nullptr, 0, kArrivalMs);
+    ::poll(nullptr, 0, kWriteArrivalWaitMs);
   }
   control_->holding = false;
 }
 
-void ReorderingDisk::Release() {
+void ReorderingDisk::ReleaseWrites() {
   control_->releases = control_->releases + 1;
   for (int tick = 0;
        tick < kIdleTicks && control_->released != control_->releases; ++tick) {

@@ -27,10 +27,11 @@ class ReorderingDisk {
   ReorderingDisk& operator=(const ReorderingDisk&) = delete;
 
   // Holds back the writes that `start` causes, and lets later ones overtake
-  // them. Blocks until no more arrive. They are finished at Release, or when
-  // the disk was idle for a second, because somebody may be waiting for them.
-  void Hold(absl::FunctionRef<void()> start);
-  void Release();
+  // them. Blocks until no more arrive. They are finished at ReleaseWrites, or
+  // when the disk was idle for a second, because somebody may be waiting for
+  // them.
+  void HoldWrites(absl::FunctionRef<void()> start);
+  void ReleaseWrites();
 
  private:
   ReorderingDisk(std::string path, ReorderingDiskControl* control, pid_t server)

@@ -15,7 +15,7 @@ namespace {
 // The check does not see the other files in the runner's directory, and it does
 // not depend on Python's cache.
 bool MayBeData(const ProgramRunner& runner, const std::string& path) {
-  return !absl::StartsWith(path, runner.home().path() + "/") &&
+  return !absl::StartsWith(path, runner.work_directory().path() + "/") &&
          !absl::StrContains(path, "__pycache__");
 }
 
@@ -45,7 +45,7 @@ absl::Status CheckAcceptsIntactStates(ProgramRunner* runner,
     const std::int64_t start = Budget::NowMs();
     auto verdict = RunSanityCheck(
         &verifier, state, run.acknowledgements[acknowledgements], budget);
-    seconds = std::max(seconds, TimeoutAfter(Budget::NowMs() - start));
+    seconds = std::max(seconds, TimeoutSecondsFor(Budget::NowMs() - start));
     runner->RaiseTimeoutFor(Budget::NowMs() - start);
     return verdict;
   };
@@ -53,13 +53,13 @@ absl::Status CheckAcceptsIntactStates(ProgramRunner* runner,
   for (int i = 0; i < 2 && !run.recording.timed_out; ++i) {
     WR_ASSIGN_OR_RETURN(const CheckOutcome verdict,
                         check(last, run.acknowledgements.count()));
-    if (verdict.good) continue;
+    if (verdict.passed) continue;
     return absl::FailedPreconditionError(absl::StrCat(
         "--verify fails even without a power loss: ", verdict.message));
   }
   WR_ASSIGN_OR_RETURN(const CheckOutcome verdict, check(first, 0));
   verifier.set_timeout_seconds(seconds);
-  if (verdict.good) return absl::OkStatus();
+  if (verdict.passed) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("--verify fails on the directory as it was before --run: ",
                    verdict.message,
@@ -78,7 +78,7 @@ absl::Status CheckRejectsBadStates(ProgramRunner* runner, const TestedRun& run,
   WR_ASSIGN_OR_RETURN(
       const CheckOutcome empty,
       RunSanityCheck(&verifier, nothing, acknowledgements, budget));
-  if (empty.good) {
+  if (empty.passed) {
     result->inconclusive_reasons.push_back(
         "the check also passes on an empty directory. It must exit with an "
         "error "
@@ -91,14 +91,15 @@ absl::Status CheckRejectsBadStates(ProgramRunner* runner, const TestedRun& run,
   WR_ASSIGN_OR_RETURN(
       const CheckOutcome stale,
       RunSanityCheck(&verifier, first, acknowledgements, budget));
-  if (!stale.good) return absl::OkStatus();
+  if (!stale.passed) return absl::OkStatus();
   if (result->acknowledgements == 0) {
     result->accepts_initial_state = true;
     return absl::OkStatus();
   }
   const ReadSet& reads = verifier.reads();
   const bool reads_acks =
-      reads.everything() || reads.outside().contains(runner->home().acks());
+      reads.may_read_everything() ||
+      reads.outside_files().contains(runner->work_directory().acks());
   result->inconclusive_reasons.push_back(absl::StrCat(
       reads_acks ? "the check ignores the acknowledgements"
                  : "the check never read $WRINGER_ACKS",
@@ -110,7 +111,7 @@ absl::Status CheckRejectsBadStates(ProgramRunner* runner, const TestedRun& run,
 std::string FirstFileWrittenOutside(const ProgramRunner& runner,
                                     const Recording& recording) {
   std::string first;
-  for (const auto& [key, path] : recording.outside) {
+  for (const auto& [key, path] : recording.outside_files) {
     if (!MayBeData(runner, path) || ::access(path.c_str(), F_OK) != 0) continue;
     if (first.empty() || path < first) first = path;
   }
@@ -120,10 +121,10 @@ std::string FirstFileWrittenOutside(const ProgramRunner& runner,
 // Compares inode numbers, because the program may have renamed the file.
 void CheckForOutsideReads(ProgramRunner* runner, const Recording& recording,
                           ProgramCheckResult* result) {
-  for (const std::string& path : runner->verifier().reads().outside()) {
+  for (const std::string& path : runner->verifier().reads().outside_files()) {
     struct stat file;
     if (!MayBeData(*runner, path) || ::stat(path.c_str(), &file) != 0 ||
-        !recording.outside.contains(KeyOf(file))) {
+        !recording.outside_files.contains(KeyOf(file))) {
       continue;
     }
     result->inconclusive_reasons.push_back(

@@ -45,10 +45,10 @@ absl::StatusOr<SyncChange> TestChange(ProgramRunner* runner,
   if (budget.IsOver()) return change;
   Recording changed = run.recording;
   ApplyEdit(std::move(edit), &changed);
-  CrashSearchOptions search = runner->search();
+  CrashSearchOptions search = runner->search_options();
   CheckLimits limits = {.budget = budget,
-                        .states = runner->options().max_states,
-                        .until_failure = true};
+                        .max_states = runner->options().max_states,
+                        .stop_at_first_failure = true};
   for (const Outcome if_failed : {Outcome::kFound, Outcome::kMissed}) {
     WR_ASSIGN_OR_RETURN(const CheckedStates states,
                         SearchAndCheck(changed, run.acknowledgements, search,
@@ -60,8 +60,8 @@ absl::StatusOr<SyncChange> TestChange(ProgramRunner* runner,
     }
     change.outcome = states.complete ? Outcome::kHarmless : Outcome::kUndecided;
     search.states_per_point *= kWideSearchFactor;
-    limits.states = 0;
-    limits.all_files = true;
+    limits.max_states = 0;
+    limits.vary_unread_files = true;
   }
   return change;
 }
@@ -74,7 +74,7 @@ absl::StatusOr<std::vector<SyncChange>> ScoreSyncs(ProgramRunner* runner,
   const auto& all = run.recording.operations;
   std::vector<SyncChange> changes;
   std::size_t number = 0;
-  for (std::size_t i = run.recording.setup; i < all.size(); ++i) {
+  for (std::size_t i = run.recording.setup_operations; i < all.size(); ++i) {
     if (!all[i].is_sync()) continue;
     const std::string sync =
         absl::StrCat("sync ", ++number, " (", Describe(all[i]), ")");

@@ -14,8 +14,8 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kMaxReductionChecks =
-    60;  // for restoring the changes of one failure
+// For restoring the changes of one failure.
+constexpr std::size_t kMaxReductionChecks = 60;
 // Only this many lost changes are searched for the cause of another one.
 constexpr std::size_t kMaxRootLosses = 256;
 
@@ -45,7 +45,7 @@ void DropDependentLosses(const DiskProfile& profile,
   });
 }
 
-std::set<UnitSeq> LostIn(const std::vector<CrashUnit>& units) {
+std::set<UnitSeq> LostChangesIn(const std::vector<CrashUnit>& units) {
   std::set<UnitSeq> lost;
   for (const CrashUnit& unit : units) {
     if (!unit.kept) lost.insert(unit.seq);
@@ -56,7 +56,7 @@ std::set<UnitSeq> LostIn(const std::vector<CrashUnit>& units) {
 bool LeavesZeros(const std::vector<CrashUnit>& units) {
   std::set<InodeId> with_gap;
   for (const CrashUnit& unit : units) {
-    if (!unit.kept && unit.extends) with_gap.insert(unit.inode);
+    if (!unit.kept && unit.extends_file) with_gap.insert(unit.inode);
     if (unit.kept && unit.kind == CrashUnit::Kind::kExtend &&
         with_gap.contains(unit.inode))
       return true;
@@ -72,42 +72,43 @@ absl::StatusOr<SmallestLoss> LossReducer::Reduce(const ProgramCrash& crash,
   message_ = message;
   message_pattern_ = MessagePattern(message);
   checks_ = 0;
-  WR_RETURN_IF_ERROR(ReplayUntil(crash.operation));
+  WR_RETURN_IF_ERROR(ReplayUntil(crash.operations_done));
   std::vector<CrashUnit> units = replay_->disk().PendingUnits();
-  KeepUnits(crash.kept, &units);
-  LostChanges lost = LostIn(units);
+  KeepUnits(crash.unit_kept, &units);
+  LostChanges lost = LostChangesIn(units);
   WR_RETURN_IF_ERROR(RestoreLostChanges(&lost));
   SmallestLoss out;
-  out.operation = crash.operation;
-  WR_RETURN_IF_ERROR(MoveCrashEarlier(lost, &out.operation));
+  out.operations_done = crash.operations_done;
+  WR_RETURN_IF_ERROR(MoveCrashEarlier(lost, &out.operations_done));
 
-  WR_RETURN_IF_ERROR(ReplayUntil(out.operation));
-  lost = LostIn(UnitsWithout(lost));
+  WR_RETURN_IF_ERROR(ReplayUntil(out.operations_done));
+  lost = LostChangesIn(UnitsWithout(lost));
   WR_RETURN_IF_ERROR(RestoreLostChanges(&lost));
   units = UnitsWithout(lost);
   out.leaves_zeros = LeavesZeros(units);
-  out.acknowledgements = AcksBefore(out.operation);
+  out.acknowledgements = AcksBefore(out.operations_done);
   out.message = message_;
   out.state = StateOf(units);
   DropDependentLosses(replay_->disk().options().profile, &units);
-  out.story = DescribeLostChanges(recording_, replay_, units);
+  out.description = DescribeLostChanges(recording_, replay_, units);
   for (const CrashUnit& unit : units) {
     if (unit.kept) continue;
     const std::size_t operation = replay_->OperationOf(unit.seq);
-    if (out.lost.empty() || out.lost.back() != operation) {
-      out.lost.push_back(operation);
+    if (out.lost_operations.empty() ||
+        out.lost_operations.back() != operation) {
+      out.lost_operations.push_back(operation);
     }
   }
   return out;
 }
 
 DurableImage LossReducer::StateOf(const std::vector<CrashUnit>& units) {
-  return WithModificationTimes(recording_, replay_->done(),
+  return WithModificationTimes(recording_, replay_->operations_done(),
                                replay_->disk().ImageWithSurvivors(units));
 }
 
 absl::Status LossReducer::ReplayUntil(std::size_t operation) {
-  WR_ASSIGN_OR_RETURN(replay_, replays_.At(crash_, operation));
+  WR_ASSIGN_OR_RETURN(replay_, replays_.ReplayAt(crash_, operation));
   return absl::OkStatus();
 }
 
@@ -121,8 +122,9 @@ std::vector<CrashUnit> LossReducer::UnitsWithout(const LostChanges& lost) {
 std::size_t LossReducer::AcksBefore(std::size_t operation) const {
   const auto& all = recording_.operations;
   return std::size_t(std::count_if(
-      all.begin() + std::ptrdiff_t(recording_.setup),
-      all.begin() + std::ptrdiff_t(std::max(operation, recording_.setup)),
+      all.begin() + std::ptrdiff_t(recording_.setup_operations),
+      all.begin() +
+          std::ptrdiff_t(std::max(operation, recording_.setup_operations)),
       [](const FileOperation& op) {
         return op.kind == FileOperation::Kind::kAck;
       }));
@@ -132,7 +134,7 @@ absl::StatusOr<bool> LossReducer::StillFails(
     const std::vector<CrashUnit>& units) {
   const DurableImage state = StateOf(units);
   const std::string acknowledgements =
-      acknowledgements_[AcksBefore(replay_->done())];
+      acknowledgements_[AcksBefore(replay_->operations_done())];
   CheckOutcome verdict;
   if (const CheckOutcome* known =
           verifier_.CachedOutcome(state, acknowledgements)) {
@@ -143,9 +145,10 @@ absl::StatusOr<bool> LossReducer::StillFails(
     const auto checked = verifier_.Check(state, acknowledgements, budget_);
     if (absl::IsDeadlineExceeded(checked.status())) return false;
     WR_ASSIGN_OR_RETURN(verdict, checked);
-    if (verdict.good) verifier_.CacheOutcome(state, acknowledgements, verdict);
+    if (verdict.passed)
+      verifier_.CacheOutcome(state, acknowledgements, verdict);
   }
-  if (verdict.good || MessagePattern(verdict.message) != message_pattern_)
+  if (verdict.passed || MessagePattern(verdict.message) != message_pattern_)
     return false;
   message_ = verdict.message;
   return true;
@@ -168,8 +171,8 @@ absl::Status LossReducer::RestoreLostChanges(LostChanges* lost) {
       }
       if (less.size() == lost->size()) continue;
       const std::vector<CrashUnit> units = UnitsWithout(less);
-      LostChanges closed =
-          LostIn(units);  // with the changes that depend on these
+      // With the changes that depend on these.
+      LostChanges closed = LostChangesIn(units);
       if (closed.size() >= lost->size()) continue;
       WR_ASSIGN_OR_RETURN(const bool fails, StillFails(units));
       if (!fails) continue;
@@ -186,7 +189,7 @@ absl::Status LossReducer::RestoreLostChanges(LostChanges* lost) {
 // fails at all later moments.
 absl::Status LossReducer::MoveCrashEarlier(const LostChanges& lost,
                                            std::size_t* operation) {
-  std::size_t low = recording_.setup;
+  std::size_t low = recording_.setup_operations;
   if (!lost.empty()) low = replay_->OperationOf(*lost.begin());
   while (low < *operation && !budget_.IsOver()) {
     const std::size_t middle = low + (*operation - low) / 2;

@@ -18,15 +18,16 @@
 namespace wringer::sim {
 
 struct SmallestLoss {
-  std::size_t operation = 0;  // the power fails after this many operations
-  std::size_t acknowledgements =
-      0;  // lines written to $WRINGER_ACKS until then
+  // The power fails after this many operations.
+  std::size_t operations_done = 0;
+  // Lines written to $WRINGER_ACKS until then.
+  std::size_t acknowledgements = 0;
   std::string message;
-  LossDescription story;
+  LossDescription description;
   // The operations whose changes were lost, in order. Omits an operation that
   // was lost only because it depends on an earlier lost operation. Empty:
   // nothing was lost, so a process kill at this moment is enough.
-  std::vector<std::size_t> lost;
+  std::vector<std::size_t> lost_operations;
   // A file has kept a new size, but lost appended bytes before that end.
   bool leaves_zeros = false;
   DurableImage state;

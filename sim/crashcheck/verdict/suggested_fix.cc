@@ -20,7 +20,7 @@ using Op = FileOperation;
 // does.
 bool ChangesFile(const Op& op) {
   if (op.kind == Op::Kind::kAttributes) {
-    return Unpack(op.data).type != FileAttributes::Type::kDirectory;
+    return UnpackAttributes(op.data).type != FileAttributes::Type::kDirectory;
   }
   return op.kind == Op::Kind::kWrite || op.kind == Op::Kind::kResize;
 }
@@ -29,23 +29,24 @@ bool ChangesFile(const Op& op) {
 std::set<std::string> ChangedDirectories(const Op& op) {
   if (op.kind == Op::Kind::kAttributes) return {op.path};
   return {ParentDirectoryOf(op.path),
-          ParentDirectoryOf(op.to.empty() ? op.path : op.to)};
+          ParentDirectoryOf(op.new_path.empty() ? op.path : op.new_path)};
 }
 
 // Guesses whether the same code made both operations.
 bool LikelySameCode(const Op& a, const Op& b) {
   return a.kind == b.kind &&
          (PatternOf(a) == PatternOf(b) ||
-          (!a.place.line.empty() && a.place.line == b.place.line));
+          (!a.caller_location.source_line.empty() &&
+           a.caller_location.source_line == b.caller_location.source_line));
 }
 
 // "head is written". `file` is called "it".
-std::string EventOf(const Op& trigger, FileNumber file) {
+std::string TriggerText(const Op& trigger, FileNumber file) {
   const bool same = trigger.file == file;
   const std::string name = same ? "it" : DisplayPath(trigger.path);
   switch (trigger.kind) {
     case Op::Kind::kAck:
-      return trigger.answered         ? "the response is sent"
+      return trigger.is_backdated     ? "the response is sent"
              : trigger.data == "done" ? "the program ends"
                                       : "the acknowledgement";
     case Op::Kind::kWrite:
@@ -55,7 +56,8 @@ std::string EventOf(const Op& trigger, FileNumber file) {
     case Op::Kind::kResize:
       return absl::StrCat(name, " is resized to ", trigger.offset);
     case Op::Kind::kRename:
-      return absl::StrCat(name, " is renamed to ", DisplayPath(trigger.to));
+      return absl::StrCat(name, " is renamed to ",
+                          DisplayPath(trigger.new_path));
     case Op::Kind::kRemove:
       return absl::StrCat(DisplayPath(trigger.path), " is removed");
     case Op::Kind::kLink:
@@ -71,7 +73,7 @@ std::string EventOf(const Op& trigger, FileNumber file) {
 // Whether the file of operation `index` was last cut to zero bytes.
 bool WasEmptied(const Recording& recording, std::size_t index) {
   const auto& all = recording.operations;
-  for (std::size_t i = index + 1; i-- > recording.setup;) {
+  for (std::size_t i = index + 1; i-- > recording.setup_operations;) {
     if (all[i].file != all[index].file) continue;
     if (all[i].is_sync()) return false;
     if (all[i].kind == Op::Kind::kResize) return all[i].offset == 0;
@@ -80,17 +82,18 @@ bool WasEmptied(const Recording& recording, std::size_t index) {
 }
 
 std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
-  const Op& trigger = recording.operations[loss.operation - 1];
+  const Op& trigger = recording.operations[loss.operations_done - 1];
   const std::string name = DisplayPath(trigger.path);
   const std::string replace =
       absl::StrCat("write a new file, sync it, rename it to ", name,
                    " and sync the directory");
   if (trigger.kind == Op::Kind::kAck) {
     return absl::StrCat(
-        trigger.answered ? "the response was sent" : "the acknowledgement came",
+        trigger.is_backdated ? "the response was sent"
+                             : "the acknowledgement came",
         " before the data was written. Write and sync it first");
   }
-  if (ChangesFile(trigger) && WasEmptied(recording, loss.operation - 1)) {
+  if (ChangesFile(trigger) && WasEmptied(recording, loss.operations_done - 1)) {
     return absl::StrCat(name,
                         " is truncated before its new contents are "
                         "durable. Instead, ",
@@ -102,7 +105,7 @@ std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
         " can be durable before its bytes, which then read as zeros. Give each "
         "record a checksum, and discard an invalid tail during recovery");
   }
-  if (!loss.lost.empty()) {
+  if (!loss.lost_operations.empty()) {
     return absl::StrCat(
         "a write to ", name,
         " can be torn, so that only some "
@@ -111,7 +114,7 @@ std::string AdviceFor(const Recording& recording, const SmallestLoss& loss) {
         replace);
   }
   if (trigger.kind == Op::Kind::kWrite ||
-      (trigger.kind == Op::Kind::kLink && trigger.first_name)) {
+      (trigger.kind == Op::Kind::kLink && trigger.is_first_link)) {
     return absl::StrCat(name,
                         " is visible before the change is complete. Handle "
                         "this state during recovery, or ",
@@ -136,7 +139,7 @@ class SyncInserter {
     SyncFiles(lost);
     const bool outside = trigger_.moved_in && trigger_.file == lost.file;
     return absl::StrCat("sync ", outside ? "the file" : DisplayPath(lost.path),
-                        " before ", EventOf(trigger_, lost.file),
+                        " before ", TriggerText(trigger_, lost.file),
                         LateSyncHint(lost));
   }
 
@@ -153,7 +156,7 @@ class SyncInserter {
                         trigger_.offset < lost.offset;
     const std::string pattern = PatternOf(lost.path);
     std::map<FileNumber, const Op*> changed;
-    for (std::size_t i = recording_.setup; i < all.size(); ++i) {
+    for (std::size_t i = recording_.setup_operations; i < all.size(); ++i) {
       const Op& op = all[i];
       if (LikelySameCode(op, trigger_) &&
           (!header || op.offset == trigger_.offset)) {
@@ -174,7 +177,7 @@ class SyncInserter {
   // Syncs at once, because a directory may have another path later.
   std::string SyncDirectories(const Op& lost) {
     const auto& all = recording_.operations;
-    for (std::size_t i = recording_.setup; i < all.size(); ++i) {
+    for (std::size_t i = recording_.setup_operations; i < all.size(); ++i) {
       if (!LikelySameCode(all[i], lost) || ChangesFile(all[i])) continue;
       for (const std::string& directory : ChangedDirectories(all[i])) {
         Add(i + 1, Op::Kind::kSyncDirectory, 0, directory);
@@ -187,7 +190,7 @@ class SyncInserter {
     return absl::StrCat(
         names.size() > 1 ? "sync the directories " : "sync the directory ",
         absl::StrJoin(names, " and "), " after the ", Describe(lost),
-        ", before ", EventOf(trigger_, 0));
+        ", before ", TriggerText(trigger_, 0));
   }
 
   // Mentions it if the program has the sync, but right after its
@@ -198,8 +201,8 @@ class SyncInserter {
     const Op& next = all[index_ + 1];
     if (!next.is_sync() || next.file != lost.file) return "";
     return absl::StrCat(
-        trigger_.answered ? ": the response was sent" : ": it came", " before ",
-        Describe(next));
+        trigger_.is_backdated ? ": the response was sent" : ": it came",
+        " before ", Describe(next));
   }
 
   void Add(std::size_t before, Op::Kind kind, FileNumber file,
@@ -222,20 +225,20 @@ class SyncInserter {
 
 SuggestedFix SuggestFix(const Recording& recording, const SmallestLoss& loss) {
   SuggestedFix cure;
-  if (loss.operation <= recording.setup) {
+  if (loss.operations_done <= recording.setup_operations) {
     cure.advice =
         "the check is not repeatable: it passed on this directory before";
     return cure;
   }
   const auto& all = recording.operations;
-  const Op& trigger = all[loss.operation - 1];
+  const Op& trigger = all[loss.operations_done - 1];
   cure.trigger = PatternOf(trigger);
   // A sync between two appends would only move the zeros to the end.
   const bool appends = loss.leaves_zeros && trigger.kind == Op::Kind::kWrite;
-  SyncInserter writer(recording, loss.operation - 1);
+  SyncInserter writer(recording, loss.operations_done - 1);
   std::vector<std::string> syncs;
   std::set<std::string> patterns;
-  for (const std::size_t index : loss.lost) {
+  for (const std::size_t index : loss.lost_operations) {
     const Op& lost = all[index];
     if (&lost == &trigger || (appends && lost.file == trigger.file)) continue;
     if (!patterns.insert(PatternOf(lost)).second) continue;
@@ -243,14 +246,14 @@ SuggestedFix SuggestFix(const Recording& recording, const SmallestLoss& loss) {
     if (!absl::c_linear_search(syncs, sync)) syncs.push_back(std::move(sync));
   }
   if (syncs.empty()) {
-    cure.cause = PatternOf(trigger.path);
+    cure.cause_key = PatternOf(trigger.path);
     cure.advice = absl::StrCat("no sync helps: ", AdviceFor(recording, loss));
     return cure;
   }
-  cure.cause =
+  cure.cause_key =
       absl::StrCat(absl::StrJoin(patterns, ","), " before ", cure.trigger);
-  cure.sync = absl::StrJoin(syncs, "; ");
-  cure.syncs = writer.TakeEdit();
+  cure.sync_description = absl::StrJoin(syncs, "; ");
+  cure.recording_edit = writer.TakeEdit();
   return cure;
 }
 

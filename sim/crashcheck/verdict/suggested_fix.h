@@ -15,12 +15,13 @@ namespace wringer::sim {
 
 struct SuggestedFix {
   // Equal for failures with the same cause, also in other rounds of a loop.
-  std::string cause;
+  std::string cause_key;
   std::string trigger;  // the pattern of the trigger (crash_points.h)
   // Exactly one of these two is not empty.
-  std::string sync;     // "sync a.new before it is renamed to a"
-  std::string advice;   // what to do where no sync helps
-  RecordingEdit syncs;  // adds `sync` at all similar places
+  std::string sync_description;  // "sync a.new before it is renamed to a"
+  std::string advice;            // what to do where no sync helps
+  // Adds `sync_description` at all similar places.
+  RecordingEdit recording_edit;
 };
 
 SuggestedFix SuggestFix(const Recording& recording, const SmallestLoss& loss);

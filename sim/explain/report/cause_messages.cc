@@ -13,9 +13,9 @@ namespace {
 
 // True if run.core has failed nodes before the violation. Each rerun has these
 // faults too.
-bool FollowsCoreFaults(const JudgedRun& run) {
-  return !run.result.lost.empty() &&
-         run.verdict.principal()->time.to_ns >= run.result.load_ended;
+bool FollowsPermanentFaults(const JudgedRun& run) {
+  return !run.result.lost_nodes.empty() &&
+         run.verdict.principal_violation()->time.to_ns >= run.result.load_ended;
 }
 
 // "2 of the 5 faults".
@@ -52,22 +52,22 @@ std::string FaultEvidenceText(const Causes& causes) {
       needed < causes.faults_fired ? " Other faults may also be enough." : "");
 }
 
-std::string MethodText(const JudgedRun& run, const Causes& causes) {
+std::string ExperimentSummaryText(const JudgedRun& run, const Causes& causes) {
   if (causes.runs == 0) return "";
   const Nanos outage = MinOutageToReproduce(run);
   std::string text = absl::StrCat(
       "Wringer repeated the run ", Pluralize(causes.runs, "time"),
-      " with changes, looking for ", run.verdict.principal()->id,
+      " with changes, looking for ", run.verdict.principal_violation()->id,
       outage == 0
           ? ""
           : " with an outage of at least " + reports::ShortDuration(outage),
-      ".", FollowsCoreFaults(run) ? "" : FaultEvidenceText(causes));
+      ".", FollowsPermanentFaults(run) ? "" : FaultEvidenceText(causes));
   const std::string shift = reports::ShortDuration(kCrashShift);
-  if (causes.timing == Timing::kMatters) {
+  if (causes.timing == TimingSensitivity::kMatters) {
     absl::StrAppend(&text, " The timing of the last crash matters: the run ",
                     "passes if it is moved by ", shift,
                     " in at least one direction.");
-  } else if (causes.timing == Timing::kDoesNotMatter) {
+  } else if (causes.timing == TimingSensitivity::kDoesNotMatter) {
     absl::StrAppend(&text, " It also occurs if the last crash happens ", shift,
                     " earlier or later.");
   }
@@ -75,9 +75,9 @@ std::string MethodText(const JudgedRun& run, const Causes& causes) {
     absl::StrAppend(&text,
                     " It depends on timing: a second seed did not reproduce "
                     "it, so a changed setting may hide it by chance.");
-  } else if (causes.seeds > 1) {
+  } else if (causes.failing_seeds > 1) {
     absl::StrAppend(&text, " It also occurs with ",
-                    Pluralize(causes.seeds - 1, "other seed"), ".");
+                    Pluralize(causes.failing_seeds - 1, "other seed"), ".");
   }
   if (!causes.budget_ended) return text;
   return absl::StrCat(text, " The budget ran out before ",
@@ -88,22 +88,23 @@ std::string MethodText(const JudgedRun& run, const Causes& causes) {
 
 std::string WriteCostText(const WriteCost& then, const WriteCost& now) {
   using reports::ShortDuration;
-  if (then.write == 0 || now.write == 0) return "";
+  if (then.median_latency == 0 || now.median_latency == 0) return "";
   if (now.lost_leader && then.has_leader && !then.lost_leader) {
-    return absl::StrCat("A write then takes ", ShortDuration(then.write),
-                        " instead of ", ShortDuration(now.write),
+    return absl::StrCat("A write then takes ",
+                        ShortDuration(then.median_latency), " instead of ",
+                        ShortDuration(now.median_latency),
                         ". The faults missed its leader, so this run did not "
                         "test its failover.");
   }
-  if (ShortDuration(then.write) == ShortDuration(now.write) &&
-      ShortDuration(then.outage) == ShortDuration(now.outage)) {
+  if (ShortDuration(then.median_latency) == ShortDuration(now.median_latency) &&
+      ShortDuration(then.longest_outage) == ShortDuration(now.longest_outage)) {
     return "It has no measurable cost in this run.";
   }
-  return absl::StrCat("A write then takes ", ShortDuration(then.write),
-                      " instead of ", ShortDuration(now.write),
+  return absl::StrCat("A write then takes ", ShortDuration(then.median_latency),
+                      " instead of ", ShortDuration(now.median_latency),
                       ", and the longest time without writes is ",
-                      ShortDuration(then.outage), " instead of ",
-                      ShortDuration(now.outage), ".");
+                      ShortDuration(then.longest_outage), " instead of ",
+                      ShortDuration(now.longest_outage), ".");
 }
 
 }  // namespace
@@ -113,22 +114,22 @@ void FillCauses(const JudgedRun& run, const Causes& causes,
   using reports::ReportFault;
   for (ReportFault& fault : report->faults) {
     if (!fault.fired() || fault.is_heal()) continue;
-    if (FollowsCoreFaults(run) && fault.from_ns >= run.result.load_ended)
+    if (FollowsPermanentFaults(run) && fault.from_ns >= run.result.load_ended)
       continue;
     const CausingFault* cause = causes.Find(fault.id);
-    fault.need = cause == nullptr ? ReportFault::kNotNeeded
-                 : cause->proven  ? ReportFault::kNeeded
-                                  : ReportFault::kSuspected;
+    fault.necessity = cause == nullptr ? ReportFault::kNotNeeded
+                      : cause->proven  ? ReportFault::kNeeded
+                                       : ReportFault::kSuspected;
   }
   reports::ReportCauses& out = report->causes;
   out = {.reruns = causes.runs,
          .budget_ended = causes.budget_ended,
-         .needed = NeededFaultsText(causes),
-         .method = MethodText(run, causes)};
-  if (FollowsCoreFaults(run)) out.needed += " during the load";
+         .needed_faults_text = NeededFaultsText(causes),
+         .method = ExperimentSummaryText(run, causes)};
+  if (FollowsPermanentFaults(run)) out.needed_faults_text += " during the load";
   if (causes.recovers_late)
-    out.needed.insert(0,
-                      "a recovery that takes longer than run.settle, after ");
+    out.needed_faults_text.insert(
+        0, "a recovery that takes longer than run.settle, after ");
   if (causes.needs_planted_bug) {
     absl::StrAppend(&out.method, " The run passes without its planted bug.");
   }
@@ -136,14 +137,15 @@ void FillCauses(const JudgedRun& run, const Causes& causes,
     if (!one.needed_setting.empty())
       out.needed_settings.push_back(one.needed_setting);
     std::string detail =
-        causes.bug ? "This only avoids the failure; it does not fix its cause."
-                   : WriteCostText(one.write_cost, WriteCostOf(run.result));
+        causes.is_bug
+            ? "This only avoids the failure; it does not fix its cause."
+            : WriteCostText(one.write_cost, WriteCostOf(run.result));
     if (one.clients > 0) {
       absl::StrAppend(&detail, " The clients then complete less work, so it ",
                       "was also tested with ", one.clients, " clients.");
     }
-    out.remedies.push_back({one.change.text, std::move(detail),
-                            SetFlags(one.change.settings).substr(1)});
+    out.remedies.push_back({one.change.description, std::move(detail),
+                            FormatSetFlags(one.change.settings).substr(1)});
   }
 }
 

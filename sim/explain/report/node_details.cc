@@ -22,7 +22,7 @@ constexpr env::Component kEventComponents[] = {env::Component::kNode,
                                                env::Component::kMembership};
 
 // Steps inside the nodes are microseconds apart, so all digits are shown.
-std::string ExactLine(Nanos at, Slice nodes, Slice text) {
+std::string PreciseTimedLine(Nanos at, Slice nodes, Slice text) {
   return absl::StrCat(TimeText(at), " s  ", reports::PadRight(nodes, 4), " ",
                       text);
 }
@@ -33,7 +33,7 @@ reports::ReportObservation OracleFindings(const RunResult& result) {
   constexpr std::size_t kMaxOfRule = 2;
   reports::ReportObservation out{"The first findings of the oracles"};
   std::map<std::string, std::size_t> counts;
-  for (const Finding& finding : result.findings) {
+  for (const OracleViolation& finding : result.findings) {
     if (++counts[finding.rule] > kMaxOfRule || out.lines.size() == kMaxLines)
       continue;
     out.lines.push_back(absl::StrCat(TimeText(finding.at), " s  rule \"",
@@ -106,14 +106,14 @@ void DetailRecorder::OnTrace(const TraceLine& line) {
   constexpr std::size_t kMaxEvents = 40;
   // The preload matters only if the run ended in it.
   if ((line.in_preload && run_.result.load_began > 0) ||
-      line.at > question_.until)
+      line.at > question_.compare_logs_at)
     return;
   path_->OnTrace(line);
   if (!wants_events_ || line.at <= 0 ||
-      line.at + kShownTime < question_.until ||
+      line.at + kShownTime < question_.compare_logs_at ||
       !absl::c_linear_search(kEventComponents, line.component))
     return;
-  std::string text = absl::StrCat(line.word, " ", line.detail);
+  std::string text = absl::StrCat(line.event_name, " ", line.detail);
   if (events_.empty() || events_.back().text != text)
     events_.push_back({line.at, {}, std::move(text)});
   std::vector<NodeId>& nodes = events_.back().nodes;
@@ -123,41 +123,43 @@ void DetailRecorder::OnTrace(const TraceLine& line) {
 
 void DetailRecorder::AfterEvent(const EventRecord& event) {
   if (event.number != run_.result.events || !wants_events_ ||
-      Info(run_.verdict.principal()->rule).kind != RuleKind::kLiveness)
+      Info(run_.verdict.principal_violation()->rule).kind !=
+          RuleKind::kLiveness)
     return;
   for (const NodeId node : DescribedNodes(run_.scenario))
     final_states_.push_back(NodeStateText(node, access_));
 }
 
-reports::ReportObservation DetailRecorder::Events() const {
+reports::ReportObservation DetailRecorder::EventsObservation() const {
   reports::ReportObservation out{"Node events shortly before the failure"};
   for (const auto& [at, nodes, text] : events_)
-    out.lines.push_back(ExactLine(at, NodeNames(nodes), text));
+    out.lines.push_back(PreciseTimedLine(at, NodeNames(nodes), text));
   return out;
 }
 
-reports::ReportObservation DetailRecorder::Path() const {
+reports::ReportObservation DetailRecorder::CausalPathObservation() const {
   reports::ReportObservation out{"Related messages and disk operations"};
-  const Nanos until = question_.until;
+  const Nanos until = question_.compare_logs_at;
   for (const PathStep& step : path_->steps()) {
     if (step.at > until) break;
     out.lines.push_back(absl::StrCat(
-        ExactLine(step.at, NodeName(step.node), step.what),
-        step.more == 0 ? ""
-                       : absl::StrCat(" and ", step.more, " more, until ",
-                                      TimeText(step.last), " s"),
+        PreciseTimedLine(step.at, NodeName(step.node), step.what),
+        step.further_losses == 0
+            ? ""
+            : absl::StrCat(" and ", step.further_losses, " more, until ",
+                           TimeText(step.last_loss_at), " s"),
         step.cause.empty() ? "" : "   <- ", step.cause));
   }
-  if (path_->cut() > 0)
-    out.lines.push_back(
-        absl::StrCat("(", Pluralize(path_->cut(), "more step"), " omitted)"));
-  for (const std::uint64_t index : question_.entries) {
+  if (path_->omitted_steps() > 0)
+    out.lines.push_back(absl::StrCat(
+        "(", Pluralize(path_->omitted_steps(), "more step"), " omitted)"));
+  for (const std::uint64_t index : question_.log_indexes) {
     const std::vector<NodeId> without =
         path_->ReplicasWithoutEntry(index, until);
     if (without.empty()) continue;
     out.lines.push_back(
-        ExactLine(until, NodeNames(without),
-                  absl::StrCat("had never received entry ", index)));
+        PreciseTimedLine(until, NodeNames(without),
+                         absl::StrCat("had never received entry ", index)));
   }
   return out;
 }
@@ -165,12 +167,13 @@ reports::ReportObservation DetailRecorder::Path() const {
 std::vector<reports::ReportObservation> DetailRecorder::Details() const {
   std::vector<reports::ReportObservation> all = {OracleFindings(run_.result)};
   if (wants_events_)
-    all.push_back(LostElections(run_.result.history, question_.until));
-  all.push_back(Events());
+    all.push_back(
+        LostElections(run_.result.history, question_.compare_logs_at));
+  all.push_back(EventsObservation());
   all.push_back({"State of the nodes at the end", final_states_});
   if (question_.has_log)
     all.push_back({"Logs that differ", path_->DescribeLogDifferences()});
-  all.push_back(Path());
+  all.push_back(CausalPathObservation());
   std::erase_if(all, [](const auto& one) { return one.lines.empty(); });
   return all;
 }

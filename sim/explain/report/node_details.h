@@ -47,11 +47,11 @@ class DetailRecorder final : public RunObserver {
     std::string text;
   };
 
-  reports::ReportObservation Events() const;
-  reports::ReportObservation Path() const;
+  reports::ReportObservation EventsObservation() const;
+  reports::ReportObservation CausalPathObservation() const;
 
   const JudgedRun run_;
-  const PathQuestion question_;
+  const CausalPathQuery question_;
   const std::unique_ptr<CausalPath> path_;
   // The story has no client operations, and the simulator sees inside the
   // nodes.

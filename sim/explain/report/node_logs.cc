@@ -35,10 +35,11 @@ std::vector<Nanos> KeyTimesOf(const reports::RunReport& report) {
 
 void AddLogLine(const TraceLine& line, reports::RunReport* report) {
   using Line = reports::ReportLogLine;
-  const Line::Kind kind = line.word == kConnectionTraceEvent ? Line::kConnection
-                          : line.word == kPayloadTraceEvent  ? Line::kMessage
-                                                             : Line::kOutput;
-  if (kind == Line::kOutput && line.word != kLogTraceEvent) return;
+  const Line::Kind kind =
+      line.event_name == kConnectionTraceEvent ? Line::kConnection
+      : line.event_name == kPayloadTraceEvent  ? Line::kMessage
+                                               : Line::kOutput;
+  if (kind == Line::kOutput && line.event_name != kLogTraceEvent) return;
   std::string text(line.detail.substr(0, kMaxLogLineBytes));
   if (text.size() < line.detail.size()) text += " ...";
   report->log.push_back(
@@ -67,7 +68,7 @@ void FillLogExcerpt(const RunResult& result, Nanos until, Slice first_pattern,
   std::map<Slice, std::uint64_t> counts;
   std::vector<const LogEntry*> lines;
   for (const LogEntry& entry : result.log.entries()) {
-    if (entry.text.starts_with(kHarnessLinePrefix)) continue;
+    if (entry.first_line.starts_with(kHarnessLinePrefix)) continue;
     counts[entry.pattern] += entry.count;
     if (is_first(&entry) || (entry.first_at >= since &&
                              entry.first_at <= result.load_began + until))
@@ -82,10 +83,11 @@ void FillLogExcerpt(const RunResult& result, Nanos until, Slice first_pattern,
   for (const LogEntry* entry : lines) {
     if (shown.size() == kExcerptLines || !shown.insert(entry->pattern).second)
       continue;
-    report->log_excerpt.push_back({.at_ns = entry->first_at - result.load_began,
-                                   .node = NodeName(entry->node),
-                                   .text = reports::PrintableText(entry->text),
-                                   .count = entry->count});
+    report->log_excerpt.push_back(
+        {.at_ns = entry->first_at - result.load_began,
+         .node = NodeName(entry->node),
+         .text = reports::PrintableText(entry->first_line),
+         .count = entry->count});
   }
 }
 

@@ -29,10 +29,10 @@ constexpr std::size_t kMaxLastLines = 15;
 constexpr std::size_t kMaxNodesWithRoles = 9;
 constexpr std::size_t kMaxObservedBytes = 400;
 // The verdict shows the stack of a crash.
-constexpr Slice kStackFrame = "[wringer]   at ";
-constexpr Slice kCommandLine = "[wringer] \"";
+constexpr Slice kStackFramePrefix = "[wringer]   at ";
+constexpr Slice kCommandLinePrefix = "[wringer] \"";
 constexpr Nanos kRecent = 100 * kMillisecond;
-constexpr Slice kRenameDone = "rename to ";
+constexpr Slice kRenameCallPrefix = "rename to ";
 
 std::string TimedLine(Nanos at, NodeId node, Slice text) {
   return absl::StrCat(
@@ -104,9 +104,9 @@ std::string NodeStateAt(const reports::History& history, NodeId node,
 
 reports::ReportObservation BlockedProcesses(const RunResult& result) {
   reports::ReportObservation out{"Where programs were blocked at the end"};
-  for (const BlockedProcess& one : result.liveness.blocked) {
+  for (const BlockedProcess& one : result.liveness.blocked_processes) {
     out.lines.push_back(
-        TimedLine(result.ended - result.load_began, one.node, one.stack));
+        TimedLine(result.ended_at - result.load_began, one.node, one.stack));
   }
   return out;
 }
@@ -116,40 +116,40 @@ reports::ReportObservation BlockedProcesses(const RunResult& result) {
 ObservationRecorder::ObservationRecorder(const JudgedRun& run,
                                          const Causes* causes)
     : run_(run),
-      until_(run.verdict.principal()->time.to_ns),
-      black_box_(!TraitsOf(run.scenario).white_box) {
+      violation_time_(run.verdict.principal_violation()->time.to_ns),
+      is_black_box_(!TraitsOf(run.scenario).white_box) {
   const RunResult& result = run.result;
-  const Violation& violation = *run.verdict.principal();
+  const Violation& violation = *run.verdict.principal_violation();
   for (const LedgerEntry& entry : result.ledger.entries()) {
     const LedgerEntry* const fault = &entry;
-    if (causes == nullptr ? !entry.fired || entry.fired_at > until_
+    if (causes == nullptr ? !entry.fired || entry.fired_at > violation_time_
                           : causes->Find(entry.fault.id) == nullptr)
       continue;
-    const bool kills = InfoOf(fault->fault.kind).causes >= NodeState::kCrashed;
+    const bool kills =
+        InfoOf(fault->fault.kind).resulting_state >= NodeState::kCrashed;
     // Such a stall only marks the moment for another fault.
     if (fault->fault.kind == FaultKind::kStall && fault->fault.duration &&
         fault->fault.duration->high <= kMicrosecond) {
       continue;
     }
-    if (fault->effect.lost_on_disk > 0 || !fault->interrupted.empty() ||
-        (kills && black_box_)) {
+    if (fault->effect.lost_on_disk > 0 || !fault->interrupted_call.empty() ||
+        (kills && is_black_box_)) {
       faults_.push_back({fault, fault->fired_in_boot
                                     ? *fault->fired_in_boot - result.load_began
                                     : fault->fired_at});
     }
   }
+  const auto damages_disk = [](const LedgerEntry& entry) {
+    return entry.fired &&
+           InfoOf(entry.fault.kind).fault_class == FaultClass::kDiskDamage;
+  };
+  const auto is_disk_fault = [&](const CausingFault& cause) {
+    return damages_disk(*result.ledger.Find(cause.id));
+  };
   disk_faults_ruled_out_ =
       causes != nullptr && causes->minimal() &&
-      absl::c_none_of(causes->faults,
-                      [&](const CausingFault& cause) {
-                        const FaultKind kind =
-                            result.ledger.Find(cause.id)->fault.kind;
-                        return InfoOf(kind).breaks == FaultClass::kDamage;
-                      }) &&
-      absl::c_any_of(result.ledger.entries(), [](const LedgerEntry& entry) {
-        return entry.fired &&
-               InfoOf(entry.fault.kind).breaks == FaultClass::kDamage;
-      });
+      absl::c_none_of(causes->faults, is_disk_fault) &&
+      absl::c_any_of(result.ledger.entries(), damages_disk);
   std::ranges::stable_sort(faults_, {}, &FaultObservation::at);
   if (faults_.size() > kMaxObservedFaults) {
     faults_.erase(faults_.begin(), faults_.end() - kMaxObservedFaults);
@@ -167,7 +167,7 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
                  AnomalyToReport(run.verdict)) {
     // Only programs add something to the story: the bytes that they exchanged.
     if (HostSystemOf(run.scenario) == nullptr) return;
-    follow("The write", op_at(anomaly->victim_op));
+    follow("The write", op_at(anomaly->missed_write));
     follow("The wrong response", op_at(anomaly->proof_op));
     for (const auto& call : anomaly->exchanges) {
       requests_.push_back({"The raw data of a request", nullptr, call.client,
@@ -176,7 +176,8 @@ ObservationRecorder::ObservationRecorder(const JudgedRun& run,
   } else if (violation.Get<Halt>() != nullptr) {
     failed_node_ = violation.node;
     if (HostSystemOf(run.scenario) == nullptr) return;
-    follow("The last request in flight", LastRequestInFlight(result, until_));
+    follow("The last request in flight",
+           LastRequestInFlight(result, violation_time_));
   } else if (const auto time = UnservedTimeOf(result, violation)) {
     follow("A request during the outage",
            RequestInOutage(result, time->from_ns, time->to_ns));
@@ -194,18 +195,20 @@ std::vector<env::Component> ObservationRecorder::TraceComponents() const {
 void ObservationRecorder::OnTrace(const TraceLine& line) {
   const Nanos at = line.in_preload ? line.at - run_.result.load_began : line.at;
   if (line.component == env::Component::kDisk) return OnDiskTrace(line, at);
-  if (line.word == kLogTraceEvent && line.node == failed_node_ &&
-      at <= until_ && !absl::StartsWith(line.detail, kStackFrame)) {
+  if (line.event_name == kLogTraceEvent && line.node == failed_node_ &&
+      at <= violation_time_ &&
+      !absl::StartsWith(line.detail, kStackFramePrefix)) {
     last_output_.push_back(TimedLine(at, line.node, line.detail));
     if (last_output_.size() > kMaxLastLines) last_output_.pop_front();
   }
-  if (line.word == kLogTraceEvent && at <= until_ &&
-      absl::StartsWith(line.detail, kCommandLine)) {
-    commands_.push_back(TimedLine(
-        at, line.node, Slice(line.detail).substr(kCommandLine.size() - 1)));
+  if (line.event_name == kLogTraceEvent && at <= violation_time_ &&
+      absl::StartsWith(line.detail, kCommandLinePrefix)) {
+    commands_.push_back(
+        TimedLine(at, line.node,
+                  Slice(line.detail).substr(kCommandLinePrefix.size() - 1)));
     if (commands_.size() > kMaxCommandLines) commands_.pop_front();
   }
-  if (line.word != kPayloadTraceEvent) return;
+  if (line.event_name != kPayloadTraceEvent) return;
   for (TrackedRequest& request : requests_) {
     // The final reads borrow the machine of a client, after all have stopped.
     const bool any = request.client > run_.scenario.workload.clients;
@@ -221,7 +224,7 @@ void ObservationRecorder::OnTrace(const TraceLine& line) {
 }
 
 void ObservationRecorder::OnDiskError(const TraceLine& line, Nanos at) {
-  if (at > until_) return;
+  if (at > violation_time_) return;
   const auto known = absl::c_find_if(disk_errors_, [&](const auto& one) {
     return one.first == line.node && one.second.text == line.detail;
   });
@@ -233,7 +236,7 @@ void ObservationRecorder::OnDiskError(const TraceLine& line, Nanos at) {
 }
 
 void ObservationRecorder::OnDiskTrace(const TraceLine& line, Nanos at) {
-  if (line.word == kFileErrorTraceEvent && !disk_faults_ruled_out_)
+  if (line.event_name == kFileErrorTraceEvent && !disk_faults_ruled_out_)
     OnDiskError(line, at);
   for (FaultObservation& strike : faults_) {
     const std::vector<NodeId>& hit = strike.fault->nodes;
@@ -242,14 +245,15 @@ void ObservationRecorder::OnDiskTrace(const TraceLine& line, Nanos at) {
                              ? line.node == failed_node_
                              : absl::c_linear_search(hit, line.node);
     if (at > strike.at || !matters) continue;
-    if (line.word == "disk.power_loss" || line.word == "disk.os_crash" ||
-        line.word == "disk.file_loss") {
+    if (line.event_name == "disk.power_loss" ||
+        line.event_name == "disk.os_crash" ||
+        line.event_name == "disk.file_loss") {
       if (at == strike.at) strike.losses.emplace_back(line.node, line.detail);
-    } else if (black_box_) {
-      std::string text = line.word == kFileSyscallTraceEvent ||
-                                 line.word == kFileErrorTraceEvent
+    } else if (is_black_box_) {
+      std::string text = line.event_name == kFileSyscallTraceEvent ||
+                                 line.event_name == kFileErrorTraceEvent
                              ? std::string(line.detail)
-                             : absl::StrCat(line.word, " ", line.detail);
+                             : absl::StrCat(line.event_name, " ", line.detail);
       std::deque<FileCall>& calls = strike.file_calls[line.node];
       if (!calls.empty() && calls.back().text == text) {
         calls.back() = {at, std::move(text), calls.back().count + 1};
@@ -282,20 +286,21 @@ reports::ReportObservation ObservationRecorder::Describe(
   const LedgerEntry& fault = *strike.fault;
   const bool masked = fault.verdict() == FaultVerdict::kMasked;
   reports::ReportObservation out{
-      absl::StrCat(Capitalize(WordsFor(fault).title), " ", FiredText(fault),
+      absl::StrCat(Capitalize(FaultDescriptionOf(fault).present_tense), " ",
+                   FaultTimeText(fault),
                    masked ? absl::StrCat(" in the experiments; in this run, ",
-                                         fault.effect.masked)
+                                         fault.effect.mask_reason)
                           : absl::StrCat(": ", fault.effect.text))};
-  if (fault.interrupted.empty() && strike.file_calls.size() == 1) {
+  if (fault.interrupted_call.empty() && strike.file_calls.size() == 1) {
     std::string rename;
     for (const FileCall& call : strike.file_calls.begin()->second) {
-      if (absl::StartsWith(call.text, kRenameDone) &&
+      if (absl::StartsWith(call.text, kRenameCallPrefix) &&
           strike.at - call.at < kRecent)
         rename = " after the " + call.text;
     }
     out.title += rename;
   }
-  if (!fault.interrupted.empty() && fault.fault.trigger.after > 0) {
+  if (!fault.interrupted_call.empty() && fault.fault.trigger.after > 0) {
     absl::StrAppend(
         &out.title, masked ? ". A thread" : ". That thread", " was held for ",
         reports::ShortDuration(fault.fault.trigger.after), " before the fault");
@@ -306,7 +311,7 @@ reports::ReportObservation ObservationRecorder::Describe(
     if (nodes == 1) out.title += ". The last file operations";
     for (const FileCall& call : calls) out.lines.push_back(call.Line(node));
     if (absl::StripSuffix(calls.back().text, kTruncateSuffix) ==
-        fault.interrupted) {
+        fault.interrupted_call) {
       out.lines.back() += "  (the fault occurred before this call took effect)";
     } else if (SyncsFileWithLostWrites(calls.back().text, node,
                                        strike.losses)) {
@@ -369,8 +374,9 @@ reports::ReportObservation ObservationRecorder::LostValues() const {
       "Where other lost writes were when the node stopped"};
   for (const Violation& violation : run_.verdict.violations) {
     const LostValue* const value = violation.lost_value();
-    if (value != nullptr && &violation != run_.verdict.principal())
-      out.lines.push_back(TimedLine(value->at, value->node, value->Text()));
+    if (value != nullptr && &violation != run_.verdict.principal_violation())
+      out.lines.push_back(
+          TimedLine(value->node_stopped_at, value->node, value->Text()));
   }
   return out;
 }

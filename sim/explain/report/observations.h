@@ -77,8 +77,8 @@ class ObservationRecorder final : public RunObserver {
   reports::ReportObservation DiskErrors() const;
 
   const JudgedRun run_;
-  const Nanos until_;  // when the violation was detected
-  const bool black_box_;
+  const Nanos violation_time_;  // when the violation was detected
+  const bool is_black_box_;
   const World* world_ = nullptr;
   std::vector<FaultObservation> faults_;
   std::vector<TrackedRequest> requests_;

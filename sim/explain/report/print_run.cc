@@ -44,9 +44,9 @@ reports::ReportFault::Result ResultOf(FaultVerdict verdict) {
 }
 
 void FillScenario(const RunToReport& run, reports::RunReport* report) {
-  report->version = Build().version;
-  report->commit = Build().commit;
-  report->compiler = Build().compiler;
+  report->version = GetBuildInfo().version;
+  report->commit = GetBuildInfo().commit;
+  report->compiler = GetBuildInfo().compiler;
   // The reader of a report does not have this directory.
   report->program = ProgramName().substr(ProgramName().rfind('/') + 1);
   report->path = run.path;
@@ -54,11 +54,11 @@ void FillScenario(const RunToReport& run, reports::RunReport* report) {
   report->about = run.scenario.about;
   report->design = DesignLine(run.scenario);
   report->design_class =
-      SystemOf(run.scenario).WordsFor(run.scenario).design_class;
-  report->may_violate = GuaranteeText(run.verdict.allowed);
+      SystemOf(run.scenario).DescriptionOf(run.scenario).design_class;
+  report->may_violate = GuaranteeText(run.verdict.waived_guarantees);
 }
 
-void FillFigures(const RunToReport& run, reports::RunReport* report) {
+void FillRunStatistics(const RunToReport& run, reports::RunReport* report) {
   const RunResult& r = run.result;
   const WorkloadCounts& ops = r.metrics.operations;
   report->seed = SeedText(r.seed);
@@ -67,7 +67,7 @@ void FillFigures(const RunToReport& run, reports::RunReport* report) {
   report->boot_ns = r.load_began;
   report->load_to_ns = r.load_ended;
   report->clients = static_cast<std::uint32_t>(run.scenario.workload.clients);
-  report->end_ns = r.ended - r.load_began;
+  report->end_ns = r.ended_at - r.load_began;
   report->real_ns = run.real_ns;
   report->called = ops.called;
   report->answered = ops.ok;
@@ -84,8 +84,8 @@ void FillFigures(const RunToReport& run, reports::RunReport* report) {
 // Describes what the fault changed, or why it changed nothing.
 std::string FaultOutcomeText(const LedgerEntry& entry) {
   if (!entry.fired) return "did not fire";
-  if (!entry.effect.masked.empty() && entry.effect.count == 0) {
-    return entry.effect.masked;
+  if (!entry.effect.mask_reason.empty() && entry.effect.count == 0) {
+    return entry.effect.mask_reason;
   }
   if (entry.effect.count == 0) return "no effect";
   return entry.effect.text;
@@ -105,10 +105,10 @@ void FillFaults(const RunResult& result, reports::RunReport* report) {
                                           : report->end_ns;
     }
     fault.effect = entry.effect.text;
-    fault.masked = entry.effect.masked;
-    FaultDescription words = WordsFor(entry);
-    fault.title = std::move(words.title);
-    fault.past = std::move(words.past);
+    fault.masked = entry.effect.mask_reason;
+    FaultDescription words = FaultDescriptionOf(entry);
+    fault.title = std::move(words.present_tense);
+    fault.past_tense_title = std::move(words.past_tense);
     fault.outcome = FaultOutcomeText(entry);
   }
 }
@@ -124,10 +124,10 @@ std::vector<reports::ReportShard> ShardsOf(const ShardMap& map) {
 
 // A shard that is unchanged in consecutive tables is reported only once.
 void FillShards(const RunResult& result, reports::RunReport* report) {
-  if (result.shards.empty()) return;
-  const auto last = result.shards.back().map->Shards();
-  if (last.size() == 1 && result.shards.size() == 1) return;
-  for (const TimestampedShardMap& now : result.shards) {
+  if (result.shard_map_history.empty()) return;
+  const auto last = result.shard_map_history.back().map->Shards();
+  if (last.size() == 1 && result.shard_map_history.size() == 1) return;
+  for (const TimestampedShardMap& now : result.shard_map_history) {
     const std::vector<reports::ReportShard> rows = ShardsOf(*now.map);
     const auto stays = [&](const reports::ReportShard& shard) {
       return absl::c_any_of(rows, [&](const auto& row) {
@@ -182,7 +182,7 @@ std::string ChangeText(const std::vector<NodeId>& before,
 
 void FillMembers(const RunResult& result, reports::RunReport* report) {
   std::map<GroupId, std::vector<NodeId>> members;
-  for (const TimestampedMembers& now : result.members) {
+  for (const TimestampedMembers& now : result.membership_history) {
     const auto [before, first] = members.try_emplace(now.group, now.members);
     if (first || before->second == now.members) continue;
     report->members_changes.push_back(
@@ -195,7 +195,7 @@ void FillMembers(const RunResult& result, reports::RunReport* report) {
 
 void FillNodeCurves(const RunToReport& run, reports::RunReport* report) {
   const NodeCurves& curves = run.result.curves;
-  report->node_bucket_ns = curves.bucket;
+  report->node_bucket_ns = curves.bucket_width;
   report->lag_unit = TraitsOf(run.scenario).has_log ? "entries" : "keys";
   for (const NodeCurve& curve : curves.nodes) {
     report->node_curves.push_back(
@@ -214,7 +214,7 @@ void AddCheckLimits(const ExpectSpec& expect, reports::RunReport* report) {
       absl::StrAppend(&check.summary, " (limit ",
                       reports::ShortDuration(*expect.staleness), ")");
       // Otherwise the short output would only count it as held.
-      check.is_limit |= check.holds();
+      check.is_performance_limit |= check.holds();
     }
   }
 }
@@ -229,13 +229,13 @@ void FillVerdict(const RunToReport& run, reports::RunReport* report) {
     report->judged = v.coverage->judged;
     report->not_judged = WhyNotJudged(v);
   }
-  report->partly_judged =
+  report->partly_checked =
       v.inconclusive || v.untested || !v.missed_steps.empty();
-  report->stopped = v.stopped;
+  report->stopped_early = v.stopped_early;
   report->expected = v.expected;
-  report->expected_seen = v.expected_seen;
+  report->expected_violation_seen = v.expected_seen;
   report->headline = HeadlineOf(run.judged());
-  if (v.undecided()) report->undecided = WhyUndecided(run.judged());
+  if (v.undecided()) report->inconclusive_reason = WhyUndecided(run.judged());
   if (const reports::CheckResult* const lost = LostWritesCheck(v)) {
     report->lost_writes = lost->violations;
     report->acknowledged_writes = lost->coverage;
@@ -246,7 +246,7 @@ void FillVerdict(const RunToReport& run, reports::RunReport* report) {
     report->violations.push_back(
         {violation.id, SummaryOf(run.judged(), violation), violation.waived});
   }
-  report->lines = LinesOf(run.judged());
+  report->verdict_lines = LinesOf(run.judged());
   for (const RuleResult& result : v.rules) {
     report->rules.push_back(
         {.id = std::string(Info(result.rule).id),
@@ -265,8 +265,8 @@ void FillVerdict(const RunToReport& run, reports::RunReport* report) {
     if (!absl::c_linear_search(report->halts, halt.Text()))
       report->halts.push_back(halt.Text());
   }
-  report->stuck_reason = WhyNoRecovery(run.judged());
-  report->replay = run.replay;
+  report->stuck_reason = WhyRecoveryNotRequired(run.judged());
+  report->replay = run.replay_command;
 }
 
 Nanos RestartAfter(const reports::History& history, const Halt& halt) {
@@ -304,9 +304,9 @@ void MarkHalts(const JudgedRun& run, reports::RunReport* report) {
 }
 
 // A shrunk run may show a variant of the signature that names its failure.
-std::optional<Signature> NamingSignature(const RunToReport& run) {
+std::optional<Signature> FailureNameSignature(const RunToReport& run) {
   const std::optional<CapsuleSpec>& capsule = run.scenario.capsule;
-  const Violation* const principal = run.verdict.principal();
+  const Violation* const principal = run.verdict.principal_violation();
   if (principal != nullptr && capsule && capsule->signature &&
       Matches(*capsule->signature, *principal))
     return capsule->signature;
@@ -329,7 +329,8 @@ void FillSignature(const Signature& signature,
 }
 
 // REQUIRES: `loss` is waived, or has a waiver.
-std::string PermissionOf(const Scenario& scenario, const Violation& loss) {
+std::string WhyLossIsPermitted(const Scenario& scenario,
+                               const Violation& loss) {
   if (!loss.waiver) return "the scenario permits this";
   if (loss.waiver != Waiver::kScenario) {
     return loss.waiver == Waiver::kWeakDesign
@@ -342,19 +343,20 @@ std::string PermissionOf(const Scenario& scenario, const Violation& loss) {
 }
 
 void FillFailure(const RunToReport& run, reports::RunReport* report) {
-  const std::optional<Signature> signature = NamingSignature(run);
+  const std::optional<Signature> signature = FailureNameSignature(run);
   if (!signature || run.verdict.undecided()) return;
   report->fingerprint = FingerprintOf(*signature);
   reports::ReportFailure& failure = report->failure.emplace();
   FillSignature(*signature, &failure);
-  failure.directory = run.saved;
-  if (!run.saved.empty()) failure.replay = ReplayCommand(run.saved);
+  failure.directory = run.saved_directory;
+  if (!run.saved_directory.empty())
+    failure.replay = ReplayCommand(run.saved_directory);
   if (run.scenario.capsule && run.scenario.capsule->shrunk_from) {
     const ShrunkFrom& from = *run.scenario.capsule->shrunk_from;
     failure.shrunk_from = {SeedText(from.seed), from.operations, from.faults,
                            from.complete};
   }
-  const Violation* const violation = run.verdict.principal();
+  const Violation* const violation = run.verdict.principal_violation();
   if (violation == nullptr) {
     failure.guarantee = "the run shows " + run.verdict.expected;
     failure.summary = "it did not appear";
@@ -368,7 +370,7 @@ void FillFailure(const RunToReport& run, reports::RunReport* report) {
   if (const Halt* const halt = violation->Get<Halt>())
     failure.stack = halt->stack;
   if (run.verdict.passed() && violation->id != run.verdict.expected)
-    failure.permitted_by = PermissionOf(run.scenario, *violation);
+    failure.permitted_by = WhyLossIsPermitted(run.scenario, *violation);
 }
 
 // The messages and log lines that led to the violation. Empty unless the
@@ -379,11 +381,12 @@ reports::ReportSequence MessageSequenceOf(const JudgedRun& run) {
   std::optional<Nanos> until;
   if (run.verdict.recovery == Recovery::kFailed) until = kNever;
   if (!run.result.halts.empty()) until = run.result.halts[0].at;
-  return reports::SequenceOf(run.result.history,
-                             run.verdict.principal() != nullptr
-                                 ? AnomalyToReport(run.verdict)
-                                 : nullptr,
-                             until);
+  return reports::BuildMessageSequence(
+      run.result.history,
+      run.verdict.principal_violation() != nullptr
+          ? AnomalyToReport(run.verdict)
+          : nullptr,
+      until);
 }
 
 }  // namespace
@@ -413,16 +416,17 @@ void FillTimeline(const JudgedRun& run, reports::RunReport* report) {
 }
 
 std::string DesignLine(const Scenario& s) {
-  return absl::StrCat(
-      Pluralize(s.cluster.nodes, "node"), ", ", SystemOf(s).WordsFor(s).summary,
-      s.workload.clients == 0 ? ""
-                              : ", " + Pluralize(s.workload.clients, "client"));
+  return absl::StrCat(Pluralize(s.cluster.nodes, "node"), ", ",
+                      SystemOf(s).DescriptionOf(s).summary,
+                      s.workload.clients == 0
+                          ? ""
+                          : ", " + Pluralize(s.workload.clients, "client"));
 }
 
 reports::RunReport BriefReportOf(const RunToReport& run) {
   reports::RunReport report;
   FillScenario(run, &report);
-  FillFigures(run, &report);
+  FillRunStatistics(run, &report);
   FillFaults(run.result, &report);
   FillShards(run.result, &report);
   FillMembers(run.result, &report);

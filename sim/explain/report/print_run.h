@@ -25,12 +25,12 @@ struct RunToReport {
   const Scenario& scenario;
   const RunResult& result;
   const Verdict& verdict;
-  std::string path;    // path of the scenario
-  std::string replay;  // the command that repeats this run
+  std::string path;            // path of the scenario
+  std::string replay_command;  // the command that repeats this run
   std::int64_t real_ns = 0;
   const Causes* causes = nullptr;  // null: no experiments were made
   // The directory of the saved failure, with report.html in it; may be empty.
-  std::string saved{};
+  std::string saved_directory{};
 
   JudgedRun judged() const { return {scenario, result, verdict}; }
   // `causes`, or null if no experiment has shown anything.

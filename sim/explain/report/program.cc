@@ -16,7 +16,7 @@ extern "C" [[gnu::weak]] const char* ZSTD_versionString();
 namespace wringer::sim {
 namespace {
 
-std::string& Program() {
+std::string& MutableProgramName() {
   static std::string name = "wringer";
   return name;
 }
@@ -27,16 +27,17 @@ void SetProgramName(std::string argv0) {
   // scripts/wringer passes its own name, so that printed commands use the
   // script.
   const char* given = std::getenv("WRINGER_ARGV0");
-  Program() = given != nullptr && *given != '\0' ? given : std::move(argv0);
+  MutableProgramName() =
+      given != nullptr && *given != '\0' ? given : std::move(argv0);
 }
 
-std::string ProgramName() { return Program(); }
+std::string ProgramName() { return MutableProgramName(); }
 
 std::string ReplayCommand(const std::string& failure) {
   return absl::StrCat(ProgramName(), " replay ", ShellQuoted(failure));
 }
 
-const BuildInfo& Build() {
+const BuildInfo& GetBuildInfo() {
 #if defined(__clang__)
   const char* compiler = "clang " __clang_version__;
 #else
@@ -47,7 +48,7 @@ const BuildInfo& Build() {
 }
 
 std::string BuildLine() {
-  const BuildInfo& b = Build();
+  const BuildInfo& b = GetBuildInfo();
   // Keep only "gcc 12.2.0" and drop the distribution's version text.
   std::string compiler = b.compiler;
   const std::size_t second = compiler.find(' ', compiler.find(' ') + 1);
@@ -77,7 +78,7 @@ std::string Plural(std::uint64_t n, Slice noun) {
   return absl::StrCat(CountText(n), " ", noun, n == 1 ? "" : "s");
 }
 
-std::string SetFlags(const std::vector<std::string>& settings) {
+std::string FormatSetFlags(const std::vector<std::string>& settings) {
   std::string flags;
   for (const std::string& setting : settings) {
     const std::string key = setting.substr(0, setting.find('='));

@@ -28,7 +28,7 @@ struct BuildInfo {
   std::string compiler;  // "gcc 12.2.0"
   std::string flags;     // "-O2 -g1"
 };
-const BuildInfo& Build();
+const BuildInfo& GetBuildInfo();
 // "wringer 0.1.0 (1a2b3c4 gcc 12.2.0)".
 std::string BuildLine();
 
@@ -45,7 +45,7 @@ std::string Plural(std::uint64_t n, Slice noun);
 // " --set a=b --set 'c=d e'", for a command line that the user may paste.
 // Passwords are shown as <HIDDEN>, so a shell fails until the user fills them
 // in.
-std::string SetFlags(const std::vector<std::string>& settings);
+std::string FormatSetFlags(const std::vector<std::string>& settings);
 // Appends the same flags to `words`, as separate arguments without quotes. Does
 // not hide passwords.
 void AppendSetFlags(const std::vector<std::string>& settings,

@@ -21,7 +21,7 @@ namespace wringer::sim {
 namespace {
 
 std::string DesignName(const Scenario& scenario) {
-  return SystemOf(scenario).WordsFor(scenario).title;
+  return SystemOf(scenario).DescriptionOf(scenario).title;
 }
 
 using reports::CheckResult;
@@ -33,7 +33,7 @@ struct AnomalyHeadline {
 };
 
 // The kinds of failures that the checks of a history find (reports/check).
-constexpr AnomalyHeadline kKinds[] = {
+constexpr AnomalyHeadline kAnomalyHeadlines[] = {
     {"stale-read", "returned a stale value"},
     {"dirty-read", "returned a value that was later lost"},
     {"split-brain", "had two leaders that served clients at once"},
@@ -88,7 +88,7 @@ std::string IsolationName(const Scenario& scenario) {
 
 std::string HeadlineOfAnomaly(const JudgedRun& run, Slice kind) {
   if (kind == "lost-ack") return LostWrites(run);
-  for (const AnomalyHeadline& words : kKinds) {
+  for (const AnomalyHeadline& words : kAnomalyHeadlines) {
     if (kind == Slice(words.kind)) {
       return absl::StrCat(DesignName(run.scenario), " ", words.head);
     }
@@ -106,7 +106,7 @@ std::string HeadlineOfHalt(const Halt& halt) {
   return absl::StrCat(
       halt.exit || halt.is_sanitizer_report ? "On " : "", NodeName(halt.node),
       halt.exit || halt.is_sanitizer_report ? ", " : " halted: ", halt.Reason(),
-      halt.faulted && !halt.stack.empty()
+      halt.crashed && !halt.stack.empty()
           ? absl::StrCat(" (in ", halt.stack[0], ")")
           : "");
 }
@@ -141,7 +141,7 @@ std::string HeadlineOfViolation(const JudgedRun& run,
     return absl::StrCat(DesignName(run.scenario), " did not serve the key \"",
                         request->key, "\" at the end of the run");
   }
-  const Slice broken = Info(violation.rule).broken;
+  const Slice broken = Info(violation.rule).violation_headline;
   const bool had_fault =
       std::ranges::any_of(run.result.ledger.entries(), &LedgerEntry::fired);
   if (!had_fault && violation.rule == Rule::kServes)
@@ -155,11 +155,11 @@ std::string HeadlineOfViolation(const JudgedRun& run,
 
 std::string HeadlineOfPassedRun(const JudgedRun& run) {
   const Verdict& v = run.verdict;
-  if (run.result.stuck_waived) {
+  if (run.result.stuck_waiver) {
     return DesignName(run.scenario) +
            " did not recover, which is allowed in this run";
   }
-  if (v.stopped) {
+  if (v.stopped_early) {
     return absl::StrCat(
         "The run was stopped early. Up to that point it did not show ",
         v.expected.empty() ? "a failure" : v.expected);
@@ -173,10 +173,11 @@ std::string HeadlineOfPassedRun(const JudgedRun& run) {
                      : absl::StrCat(" through ", Pluralize(effective, "fault"));
   const CheckResult* lost = LostWritesCheck(v);
   const CheckResult* order = FindCheck(v, "linearizable");
-  if (lost != nullptr && lost->holds() && lost->verified < lost->coverage) {
+  if (lost != nullptr && lost->holds() &&
+      lost->verified_writes < lost->coverage) {
     return absl::StrCat(
-        DesignName(run.scenario), " kept the ", CountText(lost->verified),
-        " of ", CountText(lost->coverage),
+        DesignName(run.scenario), " kept the ",
+        CountText(lost->verified_writes), " of ", CountText(lost->coverage),
         " acknowledged writes that could be verified,", through);
   }
   if (lost != nullptr && lost->holds() && lost->coverage > 0) {
@@ -269,8 +270,8 @@ ReportEvidence FaultEvidence(const reports::RunReport& report) {
 }
 
 // The background work that took at least half of `time`: "n1 ran a compaction".
-std::string WorkIn(const reports::RunReport& report,
-                   const reports::Interval& time) {
+std::string BackgroundWorkText(const reports::RunReport& report,
+                               const reports::Interval& time) {
   using Work = reports::ReportBackgroundJob;
   static constexpr const char* kDid[] = {
       "flushed memtables", "ran a compaction", "wrote a checkpoint",
@@ -337,9 +338,9 @@ std::string HeadlineOf(const JudgedRun& run) {
     const reports::VerdictLine line = UndecidedLine(run);
     return absl::StrCat("No verdict on \"", line.name, "\": ", line.text);
   }
-  if (const Violation* const principal = v.principal()) {
+  if (const Violation* const principal = v.principal_violation()) {
     const bool stays_down = principal->rule == Rule::kLostAcks && v.passed() &&
-                            run.result.stuck_waived;
+                            run.result.stuck_waiver;
     return HeadlineOfViolation(run, *principal) +
            (stays_down ? ", and did not recover" : "");
   }
@@ -347,22 +348,22 @@ std::string HeadlineOf(const JudgedRun& run) {
   return v.expected + " was expected and did not appear";
 }
 
-std::string FiredText(const LedgerEntry& entry) {
+std::string FaultTimeText(const LedgerEntry& entry) {
   return entry.fired_in_boot ? reports::TimestampText(*entry.fired_in_boot) +
                                    " after the first start"
                              : "at " + reports::TimestampText(entry.fired_at);
 }
 
-FaultDescription WordsFor(const LedgerEntry& entry) {
+FaultDescription FaultDescriptionOf(const LedgerEntry& entry) {
   if (entry.fault.kind == FaultKind::kPartition)
     return DescribePartitionFault(entry);
   // Its kind does not say whether nodes join, leave, or take over as leader.
   if (entry.fault.kind == FaultKind::kMembership && entry.effect.count > 0) {
     return {entry.effect.text, ""};
   }
-  const FaultPhrases& phrases = InfoOf(entry.fault.kind).words;
-  return {FaultPhrase(phrases.now, phrases.now_many, entry),
-          FaultPhrase(phrases.past, phrases.past_many, entry)};
+  const FaultPhrases& phrases = InfoOf(entry.fault.kind).phrases;
+  return {FaultPhrase(phrases.present, phrases.present_plural, entry),
+          FaultPhrase(phrases.past, phrases.past_plural, entry)};
 }
 
 std::optional<ReportEvidence> LongestWaitOf(const reports::RunReport& report) {
@@ -371,11 +372,13 @@ std::optional<ReportEvidence> LongestWaitOf(const reports::RunReport& report) {
       reads && (!longest || reads->length_ns() > longest->length_ns()))
     longest = reads;
   if (!longest) return std::nullopt;
-  const std::string work = WorkIn(report, {longest->from_ns, longest->to_ns});
+  const std::string work =
+      BackgroundWorkText(report, {longest->from_ns, longest->to_ns});
   const Nanos around = longest->length_ns() / 2;
   return ReportEvidence{
-      .text = absl::StrCat(longest->unusual ? "The longest outage was "
-                                            : "The longest wait was only ",
+      .text = absl::StrCat(longest->is_unusually_long
+                               ? "The longest outage was "
+                               : "The longest wait was only ",
                            reports::OutageText(*longest), "."),
       .detail = work.empty() ? "" : absl::StrCat("In that time, ", work, "."),
       .from_ns = std::max<Nanos>(0, longest->from_ns - around),
@@ -415,7 +418,7 @@ std::vector<ReportEvidence> EvidenceFor(const JudgedRun& run,
   return out;
 }
 
-std::string LimitsOf(const std::string& path) {
+std::string SingleSeedCaveat(const std::string& path) {
   std::string out =
       "Each seed tests only one order of events. Another seed may expose a "
       "failure.";

@@ -20,12 +20,12 @@ std::string HeadlineOf(const JudgedRun& run);
 
 // A fault in the present and past tense: "n2 loses power", "n2 lost power".
 struct FaultDescription {
-  std::string title;
-  std::string past;
+  std::string present_tense;
+  std::string past_tense;
 };
-FaultDescription WordsFor(const LedgerEntry& entry);
+FaultDescription FaultDescriptionOf(const LedgerEntry& entry);
 // "at 1.000 s"; for a fault before the load, "0.070 s after the first start".
-std::string FiredText(const LedgerEntry& entry);
+std::string FaultTimeText(const LedgerEntry& entry);
 
 // The longest time without a successful response, and the background work in
 // that time. REQUIRES: the rest of `report` is filled in.
@@ -37,7 +37,7 @@ std::optional<reports::ReportEvidence> LongestWaitOf(
 std::vector<reports::ReportEvidence> EvidenceFor(
     const JudgedRun& run, const reports::RunReport& report, bool repeated);
 // `path` is that of the scenario; it may be empty.
-std::string LimitsOf(const std::string& path);
+std::string SingleSeedCaveat(const std::string& path);
 
 }  // namespace wringer::sim
 

@@ -85,7 +85,7 @@ void FillChecks(const RunToReport& run, RunReport* report) {
   const Verdict& verdict = run.verdict;
   FillHistoryChecks(verdict, report);
   std::set<std::string> rules;
-  for (const Finding& finding : run.result.findings) {
+  for (const OracleViolation& finding : run.result.findings) {
     if (!rules.insert(finding.rule).second) continue;
     const std::string id = absl::StrCat("safety/", finding.rule);
     report->checks.push_back(
@@ -98,7 +98,7 @@ void FillChecks(const RunToReport& run, RunReport* report) {
              Info(*FindRule(RuleKind::kOracle, finding.rule)).guarantee,
              ".")}});
   }
-  for (const reports::VerdictLine& line : report->lines) {
+  for (const reports::VerdictLine& line : report->verdict_lines) {
     if (line.kind == reports::VerdictLine::kOracle) continue;
     ReportCheck& one = report->checks.emplace_back();
     one.name = line.sign == LineSign::kNeutral ? line.label() : line.name;
@@ -132,7 +132,7 @@ std::string DescribeOperations(const RunReport& report) {
 
 // Returns a note if the record of background work reached its limit, else "".
 std::string TruncationNote(const RunReport& report) {
-  if (report.background_jobs.size() != CopyRecorder::kMaxBackgroundTasks)
+  if (report.background_jobs.size() != WriteCopyRecorder::kMaxBackgroundTasks)
     return "";
   return absl::StrCat("Background work is recorded only until ",
                       DurationText(report.background_jobs.back().to_ns), ".");
@@ -140,22 +140,23 @@ std::string TruncationNote(const RunReport& report) {
 
 // Returns the log entries of the writes that the stories explain; none in a
 // model without a log.
-std::vector<CopyRecorder::Entry> EntriesOf(const RunToReport& run) {
+std::vector<WriteCopyRecorder::Entry> StoryLogEntries(const RunToReport& run) {
   const auto findings = FindingsToReport(run.verdict);
   if (findings.empty()) return {};
   const RunResult& result = run.result;
   const Streams streams(result);
-  std::vector<CopyRecorder::Entry> entries;
+  std::vector<WriteCopyRecorder::Entry> entries;
   for (std::size_t i = 0; i < findings.size(); ++i) {
-    if (findings[i]->victim_op == reports::kNoOp) continue;
-    const reports::Operation& op = result.history.op(findings[i]->victim_op);
-    if (!op.place.present() || !op.WriteAcknowledged()) continue;
+    if (findings[i]->missed_write == reports::kNoOp) continue;
+    const reports::Operation& op = result.history.op(findings[i]->missed_write);
+    if (!op.log_position.present() || !op.WriteAcknowledged()) continue;
     // If the key moved during the write, the group of the entry is unknown.
     const std::uint32_t group = streams.GroupOf(op.key, op.return_ns);
     if (group != streams.GroupOf(op.key, op.call_ns)) continue;
-    entries.push_back({i,
-                       group == 0 ? kFirstDataGroup : GroupId(group),
-                       {Term(op.place.term), LogIndex(op.place.entry())}});
+    entries.push_back(
+        {i,
+         group == 0 ? kFirstDataGroup : GroupId(group),
+         {Term(op.log_position.term), LogIndex(op.log_position.entry())}});
   }
   return entries;
 }
@@ -175,7 +176,7 @@ Nanos LastResponseTime(const reports::History& history) {
 // the last fault. Returns null if no fault fired.
 const ReportFault* FaultToAnimate(const RunToReport& run,
                                   const RunReport& report, Slice wanted) {
-  const Nanos after = run.verdict.failing() == nullptr
+  const Nanos after = run.verdict.failing_violation() == nullptr
                           ? 0
                           : LastResponseTime(run.result.history);
   const ReportFault* found = nullptr;
@@ -218,18 +219,19 @@ std::pair<Nanos, Nanos> SceneWindow(const RunToReport& run,
   return {std::max({Nanos{0}, from - kAround, to - longest}), to};
 }
 
-std::vector<std::int64_t> PaceOf(const RunToReport& run, Nanos bucket) {
+std::vector<std::int64_t> LoadCurvePercentages(const RunToReport& run,
+                                               Nanos bucket) {
   constexpr std::uint64_t kPercent = 10'000;  // in parts per million
   const LoadCurve curve(&run.scenario.workload);
   std::vector<std::int64_t> pace;
   for (Nanos at = bucket / 2; at < run.result.load_ended; at += bucket) {
-    pace.push_back(static_cast<std::int64_t>(curve.At(at) / kPercent));
+    pace.push_back(static_cast<std::int64_t>(curve.FactorAt(at) / kPercent));
   }
   if (absl::c_adjacent_find(pace, std::not_equal_to()) == pace.end()) return {};
   return pace;
 }
 
-std::string ScenarioToSend(const RunToReport& run) {
+std::string RedactedScenarioToml(const RunToReport& run) {
   Scenario scenario = run.scenario;
   SystemOf(scenario).RemoveSecrets(&scenario);
   return DumpScenario(scenario, run.result.seed);
@@ -259,7 +261,7 @@ std::vector<std::string> EnvironmentOf(const RunToReport& run) {
     if (shown.size() < kMaxLogLines && absl::StrContains(entry.pattern, '#') &&
         absl::StrContains(absl::AsciiStrToLower(entry.pattern), "version") &&
         shown.insert(entry.pattern).second) {
-      lines.push_back("Logged: " + reports::PrintableText(entry.text));
+      lines.push_back("Logged: " + reports::PrintableText(entry.first_line));
     }
   }
   return lines;
@@ -282,43 +284,47 @@ Reporter::Reporter(const RunToReport& run, Slice fault)
   const JudgedRun judged = run_.judged();
   if (report_.stories.empty()) FillTimeline(judged, &report_);
   report_.messages_sent = run_.result.metrics.network.messages;
-  report_.pace = PaceOf(run_, report_.bucket_ns);
+  report_.pace = LoadCurvePercentages(run_, report_.bucket_ns);
   FillChecks(run_, &report_);
-  const Recorders& recorders = SystemOf(run_.scenario).recorders();
-  std::vector<CopyRecorder::Entry> entries;
-  story_ = std::make_unique<StoryRecorder>();
+  const RecorderFactory& recorders = SystemOf(run_.scenario).recorders();
+  std::vector<WriteCopyRecorder::Entry> entries;
+  story_recorder_ = std::make_unique<StoryRecorder>();
   if (!report_.stories.empty()) {
-    observations_.emplace(judged, run_.tested_causes());
-    details_.emplace(judged);
-    entries = EntriesOf(run_);
-    story_ = recorders.NewStoryRecorder(
+    observation_recorder_.emplace(judged, run_.tested_causes());
+    detail_recorder_.emplace(judged);
+    entries = StoryLogEntries(run_);
+    story_recorder_ = recorders.NewStoryRecorder(
         run_.scenario, StoryQuestionOf(judged, run_.tested_causes()));
   }
   std::vector<NodeId> nodes;
   for (const std::string& name : report_.nodes) {
     nodes.push_back(ParseNodeName(name));
   }
-  copies_ = recorders.NewCopyRecorder(entries, nodes);
+  copy_recorder_ = recorders.NewWriteCopyRecorder(entries, nodes);
   std::tie(report_.scene_from_ns, report_.scene_to_ns) =
       SceneWindow(run_, report_, fault);
   const Nanos began = run_.result.load_began;
-  scene_ = recorders.NewSceneRecorder(run_.scenario,
-                                      {.from = report_.scene_from_ns + began,
-                                       .to = report_.scene_to_ns + began});
+  scene_recorder_ = recorders.NewSceneRecorder(
+      run_.scenario, {.from = report_.scene_from_ns + began,
+                      .to = report_.scene_to_ns + began});
 }
 
 std::vector<RunObserver*> Reporter::run_observers() {
-  std::vector<RunObserver*> all = {&*copies_, &*scene_, &*story_};
-  if (observations_) all.push_back(&*observations_);
-  if (details_) absl::c_copy(details_->observers(), std::back_inserter(all));
+  std::vector<RunObserver*> all = {&*copy_recorder_, &*scene_recorder_,
+                                   &*story_recorder_};
+  if (observation_recorder_) all.push_back(&*observation_recorder_);
+  if (detail_recorder_)
+    absl::c_copy(detail_recorder_->observers(), std::back_inserter(all));
   return all;
 }
 
 std::vector<env::Component> Reporter::TraceComponents() const {
   std::vector<env::Component> components;
-  if (observations_) components = observations_->TraceComponents();
-  if (details_)
-    absl::c_copy(details_->TraceComponents(), std::back_inserter(components));
+  if (observation_recorder_)
+    components = observation_recorder_->TraceComponents();
+  if (detail_recorder_)
+    absl::c_copy(detail_recorder_->TraceComponents(),
+                 std::back_inserter(components));
   components.push_back(env::Component::kStorage);
   components.push_back(env::Component::kNode);
   if (HostSystemOf(run_.scenario) != nullptr) {
@@ -328,12 +334,12 @@ std::vector<env::Component> Reporter::TraceComponents() const {
 }
 
 void Reporter::OnTrace(const TraceLine& line) {
-  if (observations_) observations_->OnTrace(line);
-  if (details_) details_->OnTrace(line);
-  copies_->OnTrace(line);
+  if (observation_recorder_) observation_recorder_->OnTrace(line);
+  if (detail_recorder_) detail_recorder_->OnTrace(line);
+  copy_recorder_->OnTrace(line);
   AddLogLine(line, &report_);
-  const bool state = line.word == kStateTraceEvent;
-  if (report_.stories.empty() || (!state && line.word != kLogTraceEvent))
+  const bool state = line.event_name == kStateTraceEvent;
+  if (report_.stories.empty() || (!state && line.event_name != kLogTraceEvent))
     return;
   // Real programs log too much for a story. The table of logs has their lines.
   if (!state && HostSystemOf(run_.scenario) != nullptr) return;
@@ -354,32 +360,32 @@ void Reporter::OnTrace(const TraceLine& line) {
        .source = ReportStep::kBackground});
 }
 
-void Reporter::AddRecorded() {
+void Reporter::AddRecorderResults() {
   MarkNewLines(run_.result, &report_);
   ShortenLog(&report_);
-  report_.background_jobs = copies_->TakeBackgroundTasks();
-  report_.scene = scene_->Take(run_.result.load_began);
+  report_.background_jobs = copy_recorder_->TakeBackgroundTasks();
+  report_.scene = scene_recorder_->TakeScene(run_.result.load_began);
   if (report_.stories.empty()) return;
-  report_.causes.observations = observations_->Observations();
-  report_.details = details_->Details();
+  report_.causes.observations = observation_recorder_->Observations();
+  report_.details = detail_recorder_->Details();
   std::vector<ReportStep>& steps = report_.stories[0].steps;
   steps.insert(steps.begin(), logged_steps_.begin(), logged_steps_.end());
   std::ranges::stable_sort(steps, {}, &ReportStep::at_ns);
   for (std::size_t i = 0; i < report_.stories.size(); ++i) {
-    report_.stories[i].copies = copies_->CopiesOf(i);
+    report_.stories[i].copies = copy_recorder_->CopiesOf(i);
   }
-  CompleteStory(run_.judged(), story_->Narrative(run_.result.history),
+  CompleteStory(run_.judged(), story_recorder_->Narrative(run_.result.history),
                 &report_);
 }
 
 RunReport Reporter::Finish(bool repeated) {
   if (repeated) {
-    AddRecorded();
+    AddRecorderResults();
   } else {
     report_.log.clear();
   }
   report_.settings = SettingsOf(run_.scenario);
-  report_.scenario_text = ScenarioToSend(run_);
+  report_.scenario_text = RedactedScenarioToml(run_);
   report_.environment = EnvironmentOf(run_);
   // A page with a sequence diagram has the whole proof below its top.
   const bool has_charts = report_.sequence.rows.empty();
@@ -387,11 +393,11 @@ RunReport Reporter::Finish(bool repeated) {
   if (report_.why.empty() && !report_.stuck_reason.empty() &&
       report_.verdict != reports::ReportVerdict::kFail)
     report_.why = Capitalize(report_.stuck_reason + ".");
-  report_.left_out = TruncationNote(report_);
+  report_.omitted_data_note = TruncationNote(report_);
   if (report_.verdict == reports::ReportVerdict::kPass &&
       report_.stories.empty() && has_charts) {
     report_.evidence = EvidenceFor(run_.judged(), report_, repeated);
-    report_.limits = LimitsOf(run_.path);
+    report_.limitations = SingleSeedCaveat(run_.path);
   }
   return std::move(report_);
 }
@@ -399,17 +405,18 @@ RunReport Reporter::Finish(bool repeated) {
 RunReport RunReportOf(const RunToReport& run, Slice fault) {
   Reporter reporter(run, fault);
   // A run that exceeded its time limit is not repeated.
-  if (run.result.end == RunEnd::kWallLimit) return reporter.Finish(false);
+  if (run.result.end_reason == RunEnd::kWallLimit)
+    return reporter.Finish(false);
   RunOptions options;
-  if (run.result.end == RunEnd::kStopped) {
-    options.until = run.result.ended - run.result.load_began;
+  if (run.result.end_reason == RunEnd::kStopped) {
+    options.until = run.result.ended_at - run.result.load_began;
   }
   options.run_observers = reporter.run_observers();
   options.trace_filter.components = reporter.TraceComponents();
   options.trace_sink = [&reporter](const TraceLine& line) {
     reporter.OnTrace(line);
   };
-  return reporter.Finish(Repeat(run.judged(), options).value_or(false));
+  return reporter.Finish(RepeatRun(run.judged(), options).value_or(false));
 }
 
 }  // namespace wringer::sim

@@ -42,17 +42,17 @@ class Reporter {
   reports::RunReport Finish(bool repeated);
 
  private:
-  void AddRecorded();
+  void AddRecorderResults();
 
   const RunToReport run_;
   reports::RunReport report_;
   // What nodes logged during the first story.
   std::vector<reports::ReportStep> logged_steps_;
-  std::unique_ptr<CopyRecorder> copies_;
-  std::unique_ptr<SceneRecorder> scene_;
-  std::unique_ptr<StoryRecorder> story_;
-  std::optional<ObservationRecorder> observations_;
-  std::optional<DetailRecorder> details_;
+  std::unique_ptr<WriteCopyRecorder> copy_recorder_;
+  std::unique_ptr<SceneRecorder> scene_recorder_;
+  std::unique_ptr<StoryRecorder> story_recorder_;
+  std::optional<ObservationRecorder> observation_recorder_;
+  std::optional<DetailRecorder> detail_recorder_;
 };
 
 }  // namespace wringer::sim

@@ -35,13 +35,14 @@ bool IsUnselected(const Table& table, const void* object,
   const std::string name = absl::StrCat("\"", options.key, "\"");
   return absl::c_any_of(table.fields, [&](const Field& choice) {
     return choice.form == Field::Form::kValue &&
-           absl::StrContains(choice.json(choice), name) &&
+           absl::StrContains(choice.json_schema(choice), name) &&
            choice.write(object) != name;
   });
 }
 
-void Walk(const Table& table, const void* object, const void* default_value,
-          const std::string& path, std::vector<reports::ReportSetting>* out) {
+void CollectSettings(const Table& table, const void* object,
+                     const void* default_value, const std::string& path,
+                     std::vector<reports::ReportSetting>* out) {
   for (const Field& field : table.fields) {
     const bool top = path.empty();
     if (top && absl::c_linear_search(kKeysShownElsewhere, field.key)) {
@@ -54,10 +55,11 @@ void Walk(const Table& table, const void* object, const void* default_value,
       const void* usual = field.find(default_value);
       if (inner == nullptr || (!top && IsUnselected(table, object, field)))
         continue;
-      Walk(field.table(), inner,
-           usual != nullptr ? usual : field.table().defaults(), key, out);
+      CollectSettings(field.table(), inner,
+                      usual != nullptr ? usual : field.table().defaults(), key,
+                      out);
     } else if (field.form == Field::Form::kRows) {
-      const std::size_t rows = field.count(object);
+      const std::size_t rows = field.row_count(object);
       if (rows > 0)
         out->push_back({key,
                         absl::StrCat(rows, rows == 1 ? " entry" : " entries"),
@@ -76,7 +78,7 @@ void Walk(const Table& table, const void* object, const void* default_value,
 std::vector<reports::ReportSetting> SettingsOf(const Scenario& scenario) {
   std::vector<reports::ReportSetting> out;
   const Table& table = SystemOf(scenario).table();
-  Walk(table, &scenario, table.defaults(), "", &out);
+  CollectSettings(table, &scenario, table.defaults(), "", &out);
   return out;
 }
 

@@ -28,10 +28,10 @@ using reports::RunReport;
 
 constexpr std::size_t kMaxStories = 4;
 // Of the faults that no experiment has tested, the last ones become steps.
-constexpr std::size_t kMaxUntested = 5;
+constexpr std::size_t kMaxUntestedFaults = 5;
 constexpr std::size_t kOtherFaultsNamed = 5;
 // The least time before a broken rule that the picture shows.
-constexpr Nanos kBeforeViolation = 200 * kMillisecond;
+constexpr Nanos kMinTimeBeforeViolation = 200 * kMillisecond;
 
 // A step that the picture marks in the lane of the node.
 ReportStep StepOnNode(const RunReport& report, Nanos at, NodeId node,
@@ -51,7 +51,7 @@ ReportStep StepOnNode(const RunReport& report, Nanos at, NodeId node,
 
 // Among the steps of one moment, `steps` come after faults and new leaders, but
 // before the faults that they have triggered.
-void Insert(const std::vector<ReportStep>& steps, ReportStory* story) {
+void InsertSteps(const std::vector<ReportStep>& steps, ReportStory* story) {
   const auto others =
       absl::c_stable_partition(story->steps, [](const ReportStep& step) {
         return step.fault != kNoIndex ||
@@ -72,11 +72,11 @@ std::string RuleSentence(Slice guarantee) {
   return absl::StrCat("Violated property: ", guarantee, ".");
 }
 
-const RuleInfo& RuleOf(const Finding& finding) {
+const RuleInfo& RuleOf(const OracleViolation& finding) {
   return Info(FindRule(RuleKind::kOracle, finding.rule).value());
 }
 
-ReportStep StepOfOracleFinding(const Finding& finding,
+ReportStep StepOfOracleFinding(const OracleViolation& finding,
                                const RunReport& report) {
   ReportStep step = StepOnNode(report, finding.at, finding.node,
                                Capitalize(FindingText(finding)) + ".",
@@ -101,7 +101,7 @@ std::string InvariantText(const Invariant& invariant) {
 
 // The step of a violation that neither an oracle nor a client has seen.
 ReportStep StepOfViolation(const JudgedRun& run, const RunReport& report) {
-  const Violation& violation = *run.verdict.principal();
+  const Violation& violation = *run.verdict.principal_violation();
   const reports::Interval& time = violation.time;
   std::string text = report.failure->summary;
   if (const Invariant* const invariant = violation.Get<Invariant>()) {
@@ -130,12 +130,12 @@ ReportStep StepOfViolation(const JudgedRun& run, const RunReport& report) {
 ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
                      std::size_t place, std::string need = "") {
   using Trigger = FaultTrigger::Kind;
-  // By ReportFault::Need.
+  // By ReportFault::Necessity.
   constexpr const char* kNeeds[] = {
       "fault", "needed fault", "suspected fault",
       "fault that lost the write; others also lose writes"};
   const ReportFault& fault = report.faults[place];
-  if (need.empty()) need = kNeeds[fault.need];
+  if (need.empty()) need = kNeeds[fault.necessity];
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
   const std::string until =
@@ -143,32 +143,33 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
           ? ", until " + reports::TimestampText(fault.to_ns)
           : "";
   const std::string action = absl::StrCat(
-      fault.title, entry.fired_in_boot ? " " + FiredText(entry) : "");
-  return {
-      .at_ns = fault.from_ns,
-      .text = Capitalize(action) + ".",
-      .detail = absl::StrCat(
-          Capitalize(need), ", named \u201c", fault.id, "\u201d", until,
-          fault.outcome == fault.title ? "" : ". Effect: " + fault.outcome,
-          "."),
-      .fault = static_cast<std::int32_t>(place),
-      .triggered =
-          trigger.after == 0 && !entry.fired_in_boot &&
-          (trigger.kind == Trigger::kEvent || trigger.kind == Trigger::kRole),
-      .action = action,
-      .result = absl::StrCat(
-          need, entry.interrupted.empty() ? "" : ", at " + entry.interrupted,
-          until)};
+      fault.title, entry.fired_in_boot ? " " + FaultTimeText(entry) : "");
+  return {.at_ns = fault.from_ns,
+          .text = Capitalize(action) + ".",
+          .detail = absl::StrCat(
+              Capitalize(need), ", named \u201c", fault.id, "\u201d", until,
+              fault.outcome == fault.title ? "" : ". Effect: " + fault.outcome,
+              "."),
+          .fault = static_cast<std::int32_t>(place),
+          .triggered = trigger.after == 0 && !entry.fired_in_boot &&
+                       (trigger.kind == Trigger::kEvent ||
+                        trigger.kind == Trigger::kRole),
+          .action = action,
+          .result = absl::StrCat(need,
+                                 entry.interrupted_call.empty()
+                                     ? ""
+                                     : ", at " + entry.interrupted_call,
+                                 until)};
 }
 
 bool IsUntested(const ReportFault& fault) {
-  return fault.need == ReportFault::kSuspected ||
-         (fault.need == ReportFault::kNotTested && fault.effective() &&
+  return fault.necessity == ReportFault::kSuspected ||
+         (fault.necessity == ReportFault::kNotTested && fault.effective() &&
           !fault.is_heal());
 }
 
-// When the first of the last kMaxUntested faults before `until` fired, of those
-// that experiments have neither confirmed nor ruled out.
+// When the first of the last kMaxUntestedFaults faults before `until` fired, of
+// those that experiments have neither confirmed nor ruled out.
 Nanos FirstUntestedFaultTime(const RunReport& report, Nanos until) {
   std::vector<Nanos> times;
   for (const ReportFault& fault : report.faults) {
@@ -176,7 +177,9 @@ Nanos FirstUntestedFaultTime(const RunReport& report, Nanos until) {
       times.push_back(fault.from_ns);
   }
   absl::c_sort(times);
-  return times.size() <= kMaxUntested ? 0 : times[times.size() - kMaxUntested];
+  return times.size() <= kMaxUntestedFaults
+             ? 0
+             : times[times.size() - kMaxUntestedFaults];
 }
 
 // The experiments are about the first story. The others get only the needed
@@ -192,17 +195,19 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
     const ReportFault& fault = report.faults[i];
     const bool then =
         fault.from_ns <= story->to_ns && fault.to_ns >= story->from_ns;
-    const bool cause = fault.need == ReportFault::kNeeded ||
+    const bool cause = fault.necessity == ReportFault::kNeeded ||
                        (IsUntested(fault) && fault.from_ns >= untested_from &&
                         fault.from_ns <= story->to_ns);
     const bool lost_it =
-        first && lost && fault.effective() && fault.from_ns == lost->at &&
-        InfoOf(ledger.Find(fault.id)->fault.kind).causes >= NodeState::kCrashed;
+        first && lost && fault.effective() &&
+        fault.from_ns == lost->node_stopped_at &&
+        InfoOf(ledger.Find(fault.id)->fault.kind).resulting_state >=
+            NodeState::kCrashed;
     if (lost_it || (cause && (first || then))) {
       steps.push_back(FaultStep(ledger, report, i));
     } else if (first && of_consequence && then && fault.effective() &&
-               !fault.is_heal() && fault.need == ReportFault::kNotNeeded &&
-               steps.size() < kMaxUntested) {
+               !fault.is_heal() && fault.necessity == ReportFault::kNotNeeded &&
+               steps.size() < kMaxUntestedFaults) {
       steps.push_back(
           FaultStep(ledger, report, i,
                     "fault that " + report.failure->id + " does not need"));
@@ -211,7 +216,7 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
           fault.title, " (", reports::TimestampText(fault.from_ns), ")"));
     }
   }
-  Insert(steps, story);
+  InsertSteps(steps, story);
   if (others.size() > kOtherFaultsNamed + 1) {
     const std::size_t more = others.size() - kOtherFaultsNamed;
     others.resize(kOtherFaultsNamed);
@@ -222,22 +227,23 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
 
 // The story of a violation that no client has seen, without its steps.
 ReportStory StoryOfNodes(const JudgedRun& run) {
-  const Violation& violation = *run.verdict.principal();
+  const Violation& violation = *run.verdict.principal_violation();
   const reports::Interval& time = violation.time;
   ReportStory story;
   story.title = "What happened";
   story.kind = violation.id.substr(violation.id.find('/') + 1);
   story.to_ns = time.to_ns;
   story.from_ns = std::max<Nanos>(
-      0, time.length() > 0 ? time.from_ns : time.to_ns - kBeforeViolation);
+      0,
+      time.length() > 0 ? time.from_ns : time.to_ns - kMinTimeBeforeViolation);
   return story;
 }
 
 // The mistake of a node that an oracle saw before the violation; may be empty.
-std::string EarlierMistake(const JudgedRun& run) {
-  for (const Finding* finding : OracleViolationsOf(run)) {
+std::string EarlierOracleViolation(const JudgedRun& run) {
+  for (const OracleViolation* finding : OracleViolationsOf(run)) {
     // The headline has said it, and what follows it is no cause.
-    if (IsPrincipal(run.verdict, *finding)) break;
+    if (IsPrincipalViolation(run.verdict, *finding)) break;
     const Slice cause = RuleOf(*finding).cause;
     if (!cause.empty())
       return absl::StrCat(NodeName(finding->node), " ", cause, ".");
@@ -247,17 +253,17 @@ std::string EarlierMistake(const JudgedRun& run) {
 
 // What the run itself shows of the cause; may be empty.
 std::string ObservedCause(const JudgedRun& run) {
-  const Violation& violation = *run.verdict.principal();
+  const Violation& violation = *run.verdict.principal_violation();
   if (const auto time = UnservedTimeOf(run.result, violation))
     return OutageFacts(run, *time);
   if (const LostValue* const lost = violation.lost_value())
     return absl::StrCat("On ", NodeName(lost->node), ", ", lost->Text());
-  if (std::string mistake = EarlierMistake(run); !mistake.empty())
+  if (std::string mistake = EarlierOracleViolation(run); !mistake.empty())
     return mistake;
   if (const auto* lost = UnderlyingLossCheck(run.verdict, violation))
     return absl::StrCat("Lost: ", lost->summary, ".");
   const reports::Finding* const anomaly = AnomalyToReport(run.verdict);
-  return anomaly == nullptr ? "" : reports::ReasonOf(*anomaly);
+  return anomaly == nullptr ? "" : reports::ReasonSentence(*anomaly);
 }
 
 }  // namespace
@@ -280,21 +286,22 @@ std::vector<const reports::Finding*> FindingsToReport(const Verdict& verdict) {
 
 void FillStories(const JudgedRun& run, RunReport* report) {
   const reports::History& history = run.result.history;
-  const Violation& violation = *run.verdict.principal();
+  const Violation& violation = *run.verdict.principal_violation();
   const auto findings = FindingsToReport(run.verdict);
   for (const reports::Finding* finding : findings) {
-    report->stories.push_back(reports::StoryOf(history, *finding, *report));
+    report->stories.push_back(reports::BuildStory(history, *finding, *report));
   }
   if (findings.empty()) report->stories.push_back(StoryOfNodes(run));
   std::vector<ReportStep> wrong;
-  for (const Finding* finding : OracleViolationsOf(run)) {
+  for (const OracleViolation* finding : OracleViolationsOf(run)) {
     wrong.push_back(StepOfOracleFinding(*finding, *report));
   }
-  if (violation.anomaly() == nullptr && violation.Get<Finding>() == nullptr) {
+  if (violation.anomaly() == nullptr &&
+      violation.Get<OracleViolation>() == nullptr) {
     wrong.push_back(StepOfViolation(run, *report));
   }
   ReportStory& first = report->stories[0];
-  Insert(wrong, &first);
+  InsertSteps(wrong, &first);
   for (ReportStory& story : report->stories) {
     // Otherwise the checker's own sentence is the more exact one.
     if (findings.empty() || findings[0] != violation.anomaly() ||
@@ -306,7 +313,8 @@ void FillStories(const JudgedRun& run, RunReport* report) {
   }
   // The story of key-value operations has its changes of leader already.
   if (findings.empty() || !findings[0]->exchanges.empty())
-    Insert(reports::LeaderSteps(*report, first.from_ns, first.to_ns), &first);
+    InsertSteps(reports::LeaderChangeSteps(*report, first.from_ns, first.to_ns),
+                &first);
   report->why = ObservedCause(run);
   if (!findings.empty()) {
     report->what =
@@ -321,12 +329,13 @@ void FillStories(const JudgedRun& run, RunReport* report) {
 void CompleteStory(const JudgedRun& run, const NodeNarrative& account,
                    RunReport* report) {
   ReportStory& story = report->stories[0];
-  const std::string seen =
-      account.why.empty() ? EarlierMistake(run) : account.why;
-  const std::string lack = reports::CauseOf(story, *report, seen.empty());
+  const std::string seen = account.explanation.empty()
+                               ? EarlierOracleViolation(run)
+                               : account.explanation;
+  const std::string lack = reports::CauseText(story, *report, seen.empty());
   const std::string inside =
       absl::StrCat(seen, seen.empty() || lack.empty() ? "" : " ", lack);
-  if (UnservedTimeOf(run.result, *run.verdict.principal())) {
+  if (UnservedTimeOf(run.result, *run.verdict.principal_violation())) {
     absl::StrAppend(&report->why,
                     report->why.empty() || inside.empty() ? "" : " ", inside);
   } else if (!inside.empty()) {
@@ -342,13 +351,13 @@ void CompleteStory(const JudgedRun& run, const NodeNarrative& account,
     }
   };
   // A story whose cause is known is clearer without events that are no cause.
-  if (lack.empty() && account.why.empty())
-    add(account.context, ReportStep::kBackground);
+  if (lack.empty() && account.explanation.empty())
+    add(account.background_events, ReportStep::kBackground);
   if (lack.empty()) add(account.steps, ReportStep::kNodeDetail);
   add(account.votes, ReportStep::kNodeDetail);
   absl::c_copy(account.observations,
                std::back_inserter(report->causes.observations));
-  Insert(steps, &story);
+  InsertSteps(steps, &story);
 }
 
 }  // namespace wringer::sim

@@ -40,7 +40,7 @@ BlackBox::BlackBox(Testbed* testbed)
   calls_.set_on_write_acked([this](NodeId server) {
     // A client need not say which server responded.
     const bool only = server == kNoNode && servers_.size() == 1;
-    Trigger(FaultEvent::kWriteAcked, only ? servers_.front() : server);
+    TriggerFaults(FaultEvent::kWriteAcked, only ? servers_.front() : server);
   });
 }
 
@@ -51,14 +51,14 @@ absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
   DiskEventHook on_disk_event;
   if (testbed_.WantsDiskEvents()) {
     on_disk_event = [this](FaultEvent event, NodeId node) {
-      Trigger(event, node);
+      TriggerFaults(event, node);
     };
   }
   const auto on_disk_crash = [this](DurableImage before,
                                     const CrashReport& crash) {
-    stopping_.before = std::move(before);
+    pending_disk_at_stop_.image_before_stop = std::move(before);
     for (const FileLoss& loss : crash.losses)
-      stopping_.lost_writes.push_back(loss.path);
+      pending_disk_at_stop_.files_with_lost_writes.push_back(loss.path);
   };
   std::vector<NodeId> all = servers_;
   for (std::uint32_t i = 1; i <= links.clients; ++i) {
@@ -68,13 +68,13 @@ absl::Status BlackBox::CreateMachines(std::uint32_t extra_clients) {
     WR_ASSIGN_OR_RETURN(const DiskOptions disk,
                         DiskOptionsOf(scenario(), id, world().seed()));
     env::Trace* const trace = testbed_.trace.ForNode(id);
-    machines_[id] =
-        std::make_unique<Machine>(MachineParts{.world = &world(),
-                                               .network = network_.get(),
-                                               .trace = trace,
-                                               .on_disk_event = on_disk_event,
-                                               .on_disk_crash = on_disk_crash},
-                                  id, disk);
+    machines_[id] = std::make_unique<Machine>(
+        MachineContext{.world = &world(),
+                       .network = network_.get(),
+                       .trace = trace,
+                       .on_disk_event = on_disk_event,
+                       .on_disk_crash = on_disk_crash},
+        id, disk);
     network_->SetTrace(id, trace);
     if (IsClient(id)) continue;
     SetClocks(scenario().clocks, &machine(id).runtime());
@@ -111,7 +111,7 @@ RecoveryPolicy BlackBox::recovery_policy() const {
   const Nanos settle = scenario().run.settle;
   return {.recovery_time = std::max(
               kSecond, settle + std::min(settle, scenario().workload.timeout)),
-          .setting = "run.settle",
+          .recovery_setting = "run.settle",
           .max_observation_time = kNever,
           .grace = 10 * kSecond,
           .max_grace = 60 * kSecond,
@@ -136,16 +136,16 @@ ServiceRequirement BlackBox::RequiredService(const FaultState& faults) {
   const ImpairedNodes trouble =
       FindImpairedNodes(servers_, down, leader_, active);
   const std::size_t working =
-      servers_.size() - trouble.nodes.size() + trouble.slow.size();
+      servers_.size() - trouble.nodes.size() + trouble.slow_nodes.size();
   // A client may wait for each silent node in turn.
   required.recovery_time +=
       static_cast<Nanos>(trouble.nodes.size()) *
       std::min(scenario().run.settle, scenario().workload.timeout);
-  const bool unreachable = trouble.clients || working == 0;
+  const bool unreachable = trouble.has_impaired_client || working == 0;
   if (!unreachable && serves == ServiceExpectation::kWithMajority &&
       2 * working <= servers_.size()) {
     required.waiver = Waiver::kNoMajority;
-  } else if (unreachable || lingers || !trouble.gray.empty()) {
+  } else if (unreachable || lingers || !trouble.gray_nodes.empty()) {
     required.waiver = Waiver::kNeedsNodes;
   }
   return required;
@@ -177,24 +177,26 @@ bool BlackBox::RestartNodes() {
 // Without clients, nothing else gives restarted nodes time to run.
 void BlackBox::AwaitConvergence() {
   constexpr Nanos kMinTimeAfterHealing = 250 * kMillisecond;
-  loop().RunTo(testbed_.result.load_began + testbed_.result.liveness.healed +
+  loop().RunTo(testbed_.result.load_began + testbed_.result.liveness.healed_at +
                kMinTimeAfterHealing);
 }
 
 absl::Status BlackBox::Report() {
   // The charts end here, before the final reads.
   RunResult& result = testbed_.result;
-  result.history.final_state().healed_ns = result.liveness.clients_stopped;
+  result.history.final_state().healed_ns = result.liveness.clients_stopped_at;
   if (testbed_.has_short_ending() && !clients_.empty())
-    result.caveats.push_back(absl::StrCat(
-        "a short ending, which does not measure the recovery",
-        result.liveness.node_loss.required.empty() ? "" : " or stop any node"));
+    result.caveats.push_back(
+        absl::StrCat("a short ending, which does not measure the recovery",
+                     result.liveness.node_loss.nodes_to_tolerate.empty()
+                         ? ""
+                         : " or stop any node"));
   if (IsStarved(result)) result.caveats.emplace_back(kStarvedText);
   return absl::OkStatus();
 }
 
 void BlackBox::ShutDown() {
-  std::vector<std::string>& defects = testbed_.result.defects;
+  std::vector<std::string>& defects = testbed_.result.calls_from_down_nodes;
   for (const auto& [id, host] : machines_) {
     if (!IsClient(id) && Up(id))
       StopServer(host.get(), CrashType::kProcess, {});
@@ -204,9 +206,9 @@ void BlackBox::ShutDown() {
 
 // ---- nodes ----
 
-bool BlackBox::WantsSites() const {
+bool BlackBox::NeedsSyscallSites() const {
   return testbed_.options.on_site ||
-         std::ranges::any_of(testbed_.plan, [](const FaultSpec& fault) {
+         std::ranges::any_of(testbed_.fault_plan, [](const FaultSpec& fault) {
            return fault.trigger.kind == FaultTrigger::Kind::kCall ||
                   StallsAtLogLine(fault);
          });
@@ -220,21 +222,21 @@ void BlackBox::ReportSite(NodeId node, Slice call, Slice file) {
                                      : std::nullopt);
 }
 
-bool BlackBox::OnSite(NodeId node, Slice call, Slice file, Nanos at,
-                      std::function<void()> release) {
+bool BlackBox::OnSyscallSite(NodeId node, Slice call, Slice file, Nanos at,
+                             std::function<void()> release) {
   FaultDriver* const driver = testbed_.driver;
   if (driver == nullptr) return false;
   ReportSite(node, call, file);
   return driver->OnCall(call, file, node, at, std::move(release));
 }
 
-void BlackBox::Trigger(FaultEvent event, NodeId node) {
+void BlackBox::TriggerFaults(FaultEvent event, NodeId node) {
   if (testbed_.driver != nullptr) testbed_.driver->OnEvent(event, node);
 }
 
 void BlackBox::Trace(NodeId node, Slice word, Slice detail) {
   env::Trace* const trace = testbed_.trace.ForNode(node);
-  if (trace->on(env::Component::kNode)) {
+  if (trace->enabled(env::Component::kNode)) {
     trace->Log(env::Component::kNode, word, detail);
   }
 }
@@ -263,7 +265,7 @@ void BlackBox::RecordNodeEvent(NodeId node, NodeEventKind kind, Slice note) {
       {.ns = world().scenario_now(),
        .node = testbed_.result.history.InternName(NodeName(node)),
        .kind = kind,
-       .term = counted ? ++leaderships_ : 0,
+       .term = counted ? ++leader_term_ : 0,
        .note = std::string(counted ? reports::kSyntheticTermNote : note)});
 }
 
@@ -313,15 +315,15 @@ void BlackBox::Restart(NodeId node) {
   for (RunObserver* run_observer : testbed_.options.run_observers) {
     run_observer->OnNodeStarted(node);
   }
-  if (again) Trigger(FaultEvent::kNodeUp, node);
+  if (again) TriggerFaults(FaultEvent::kNodeUp, node);
 }
 
 void BlackBox::RecordDiskAtStop(Machine* host) {
-  DiskAtStop stop = std::exchange(stopping_, {});
+  DiskAtStop stop = std::exchange(pending_disk_at_stop_, {});
   if (testbed_.driver == nullptr || !testbed_.driver->started()) return;
   stop.node = host->id();
   stop.at = world().scenario_now();
-  stop.after = DiskOwner(host->id()).disk().VisibleImage();
+  stop.image_after_stop = DiskOwner(host->id()).disk().VisibleImage();
   stop.max_tag = testbed_.result.history.call_count();
   testbed_.result.stored_values.NoteStop(std::move(stop));
 }
@@ -346,7 +348,7 @@ NodeCrashReport BlackBox::Kill(NodeId node, CrashType death,
   if (!was_up) return report;
   states_.erase(node);
   RecordNodeEvent(node, NodeEventKind::kDown);
-  Trigger(FaultEvent::kNodeDown, node);
+  TriggerFaults(FaultEvent::kNodeDown, node);
   return report;
 }
 
@@ -357,7 +359,7 @@ void BlackBox::Pause(NodeId node) {
 
 std::uint64_t BlackBox::Resume(NodeId node) {
   RecordNodeEvent(node, NodeEventKind::kResumed);
-  const std::uint64_t waited = network_->WaitingFor(node);
+  const std::uint64_t waited = network_->CountWaitingMessages(node);
   SetPaused(&machine(node), false);
   return waited;
 }

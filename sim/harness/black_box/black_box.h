@@ -54,7 +54,7 @@ class BlackBox : public Deployment, public FaultTarget {
 
   // ---- FaultTarget ----
   const std::vector<NodeId>& Replicas() const final { return servers_; }
-  const std::vector<NodeId>& ConfigNodes() const final { return none_; }
+  const std::vector<NodeId>& ConfigNodes() const final { return no_nodes_; }
   const std::vector<NodeId>& Clients() const final { return clients_; }
   std::vector<NodeId> Zone(Slice name) const final;
   NodeId Leader() const final { return leader_; }
@@ -89,18 +89,18 @@ class BlackBox : public Deployment, public FaultTarget {
   virtual void SetPaused(Machine* host, bool paused);
 
   // The world's latest time at which TestNodeLoss had a node stopped, or 0.
-  Nanos LastNodeLoss() const {
+  Nanos LastNodeLossTime() const {
     return std::min(node_lost_until_, testbed_.world.now());
   }
 
   // Fires the faults that wait for this event.
-  void Trigger(FaultEvent event, NodeId node);
-  // True if an observer or a fault needs the calls of OnSite.
-  bool WantsSites() const;
+  void TriggerFaults(FaultEvent event, NodeId node);
+  // True if an observer or a fault needs the calls of OnSyscallSite.
+  bool NeedsSyscallSites() const;
   // `node` will make `call` on `file` at the world's time `at`. Returns true if
   // it must wait until `release` is called, from a later event.
-  bool OnSite(NodeId node, Slice call, Slice file, Nanos at,
-              std::function<void()> release);
+  bool OnSyscallSite(NodeId node, Slice call, Slice file, Nanos at,
+                     std::function<void()> release);
   // Records the files of a server whose program has just stopped.
   void RecordDiskAtStop(Machine* host);
   // Writes a trace line of env::Component::kNode.
@@ -129,15 +129,16 @@ class BlackBox : public Deployment, public FaultTarget {
   std::unique_ptr<SimNetwork> network_;
   CallRecorder calls_;
   const std::vector<NodeId> servers_;
-  const std::vector<NodeId> none_;
+  const std::vector<NodeId> no_nodes_;
   std::vector<NodeId> clients_;
   std::map<NodeId, std::unique_ptr<Machine>> machines_;
   std::map<NodeId, NodeId> disk_owners_;
   std::map<NodeId, std::string> states_;
-  DiskAtStop stopping_;  // what is known of the server that Kill stops
+  // What is known of the server that Kill stops.
+  DiskAtStop pending_disk_at_stop_;
   NodeId leader_;
   NodeId former_leader_;
-  std::uint64_t leaderships_ = 0;
+  std::uint64_t leader_term_ = 0;
   Nanos node_lost_until_ = 0;
 };
 

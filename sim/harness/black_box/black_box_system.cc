@@ -51,7 +51,7 @@ void RejectOperatorCommands(const Scenario& scenario,
           "use another trigger or kind of fault");
     } else if (fault.kind == FaultKind::kStall &&
                (!holds_thread ||
-                fault.nodes != std::vector{Target::Of(Role::kSame)})) {
+                fault.nodes != std::vector{Target::Of(Role::kTriggerNode)})) {
       diagnostics->Error(path,
                          "a stall applies only to the thread that triggers it",
                          "write when = { call = \"fsync\" }, node = \"same\"");
@@ -103,7 +103,7 @@ void CheckToleratedLosses(const Scenario& scenario,
 }
 
 // Unlike our clients, a user's set-up and final checks do not retry.
-void LimitLossToLoad(bool may_add_fault, Scenario* s) {
+void LimitPacketLossToLoad(bool may_add_fault, Scenario* s) {
   const Ppm loss = std::exchange(s->network.quality.loss, 0);
   if (loss == 0 || !may_add_fault || s->cluster.nodes < 2) return;
   FaultSpec fault;
@@ -124,7 +124,7 @@ void BlackBoxSystem::SetDefaults(const DocValue&, Scenario* scenario) const {
   scenario->cluster.config_service = ConfigServiceKind::kNone;
 }
 
-std::vector<CrossCheck> BlackBoxSystem::Checks() const {
+std::vector<CrossCheck> BlackBoxSystem::SystemChecks() const {
   return {{RejectOperatorCommands, {"faults"}},
           {CheckWorkload, {"workload"}},
           {CheckToleratedLosses, {"cluster", "workload", "expect"}}};
@@ -137,13 +137,13 @@ std::vector<Slice> BlackBoxSystem::FuzzableKeys() const {
 }
 
 // The times and limits of a run are the user's choice, even if unwritten.
-bool BlackBoxSystem::IsEnvironment(Slice path) const {
+bool BlackBoxSystem::IsEnvironmentSetting(Slice path) const {
   return !absl::StartsWith(path, "run.") || path == "run.ending" ||
          path == "run.park_go_monitor";
 }
 
-const Recorders& BlackBoxSystem::recorders() const {
-  static const Recorders kOfTheWorld;
+const RecorderFactory& BlackBoxSystem::recorders() const {
+  static const RecorderFactory kOfTheWorld;
   return kOfTheWorld;
 }
 
@@ -154,7 +154,7 @@ std::vector<ServiceNodes> BlackBoxSystem::ServicesOf(
 
 NemesisFacts BlackBoxSystem::NemesisFactsOf(const Scenario& scenario) const {
   return {.services = ServicesOf(scenario),
-          .long_fault = 2 * scenario.run.settle + 2 * kSecond};
+          .long_fault_duration = 2 * scenario.run.settle + 2 * kSecond};
 }
 
 std::vector<std::pair<std::string, std::string>> BlackBoxSystem::Remarks(
@@ -170,21 +170,21 @@ std::vector<std::string> BlackBoxSystem::features() const {
 GeneratedScenario BlackBoxSystem::DrawSwarm(
     const FixedKeys& fixed, std::uint64_t seed,
     const GenerationOptions& choice) const {
-  Scenario s = DrawWorldSwarm(fixed, seed, choice.beyond);
+  Scenario s = DrawWorldSwarm(fixed, seed, choice.beyond_tolerance);
   const NemesisFacts facts = NemesisFactsOf(s);
   const bool draws_faults = !fixed.base().faults.random;
   if (draws_faults) {
     const std::vector<swarm::Site> none;
     auto timeline = swarm::DrawTimeline(
         {seed, s, facts, choice.sites != nullptr ? *choice.sites : none,
-         choice.beyond},
+         choice.beyond_tolerance},
         choice.feature);
     if (!timeline) return {std::move(s), "system"};
     s.faults.timeline = *std::move(timeline);
   }
   if (s.workload.clients == 0 && facts.has_guests &&
       !fixed.Has("network.loss")) {
-    LimitLossToLoad(draws_faults, &s);
+    LimitPacketLossToLoad(draws_faults, &s);
   }
   FinishSwarm(seed, draws_faults, &s);
   fixed.Restore(&s);

@@ -18,15 +18,15 @@ class BlackBoxSystem : public System {
   // A subclass that overrides it must call it too.
   void SetDefaults(const settings::DocValue& document,
                    Scenario* scenario) const override;
-  std::vector<CrossCheck> Checks() const override;
+  std::vector<CrossCheck> SystemChecks() const override;
   std::vector<Slice> FuzzableKeys() const override;
-  bool IsEnvironment(Slice path) const override;
+  bool IsEnvironmentSetting(Slice path) const override;
   // expect.tolerates_loss_of would then name other nodes.
   bool RemoveNode(NodeId, Scenario* scenario) const override {
     return !scenario->expect.tolerates_loss_of;
   }
   SystemTraits TraitsOf(const Scenario&) const override { return {}; }
-  const Recorders& recorders() const override;
+  const RecorderFactory& recorders() const override;
   // One service with all nodes.
   std::vector<ServiceNodes> ServicesOf(const Scenario& scenario) const override;
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;

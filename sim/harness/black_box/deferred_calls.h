@@ -17,23 +17,25 @@ class DeferredCalls {
   // REQUIRES: the world runs no event after this object is destroyed.
   explicit DeferredCalls(World* world) : world_(*world) {}
 
-  void Call(Nanos delay, std::function<void()> function) {
-    waiting_[++last_] = std::move(function);
+  void Schedule(Nanos delay, std::function<void()> function) {
+    pending_calls_[++last_call_id_] = std::move(function);
     world_.Schedule({.at = world_.now() + delay,
                      .kind = EventKind::kCluster,
                      .fn = Fire,
                      .object = this,
-                     .arg = last_});
+                     .arg = last_call_id_});
   }
 
  private:
   static void Fire(void* later, std::uint64_t number) {
-    static_cast<DeferredCalls*>(later)->waiting_.extract(number).mapped()();
+    static_cast<DeferredCalls*>(later)
+        ->pending_calls_.extract(number)
+        .mapped()();
   }
 
   World& world_;
-  std::map<std::uint64_t, std::function<void()>> waiting_;
-  std::uint64_t last_ = 0;
+  std::map<std::uint64_t, std::function<void()>> pending_calls_;
+  std::uint64_t last_call_id_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -68,10 +68,11 @@ std::optional<UnservedRequest> BlackBox::TestServiceWithout(NodeId node) {
   if (!unserved) {
     // The others may stop serving only when they notice the loss.
     loop().RunTo(std::max(noticed, world().now()));
-    if (!loop().over()) unserved = workload().TestServiceWithout(node, time);
+    if (!loop().has_ended_early())
+      unserved = workload().TestServiceWithout(node, time);
   }
   network().RemoveFault(cut);
-  if (loop().over()) return std::nullopt;
+  if (loop().has_ended_early()) return std::nullopt;
   node_lost_until_ = world().now();
   Resume(node);
   loop().RunFor(policy.max_grace, [this] { return AllNodesAreReady(); });
@@ -82,17 +83,17 @@ std::optional<UnservedRequest> BlackBox::TestServiceWithout(NodeId node) {
 void BlackBox::TestNodeLoss() {
   LivenessFacts& facts = testbed_.result.liveness;
   NodeLossFacts& loss = facts.node_loss;
-  loss.required = NodesThatMayBeLost();
-  if (testbed_.has_short_ending() || !facts.unserved.empty() ||
-      !facts.unready.empty() ||
+  loss.nodes_to_tolerate = NodesThatMayBeLost();
+  if (testbed_.has_short_ending() || !facts.unserved_requests.empty() ||
+      !facts.unready_nodes.empty() ||
       facts.final_reads.status != FinalReadFacts::Status::kComplete) {
     return;
   }
-  for (const NodeId node : loss.required) {
+  for (const NodeId node : loss.nodes_to_tolerate) {
     if (!AllNodesAreReady()) return;
     loss.unserved = TestServiceWithout(node);
-    if (loss.unserved || loop().over()) return;
-    ++loss.tolerated;
+    if (loss.unserved || loop().has_ended_early()) return;
+    ++loss.tolerated_count;
   }
 }
 

@@ -11,7 +11,7 @@ namespace wringer::sim {
 namespace {
 
 // A program that lives longer than this after a message has survived it.
-constexpr Nanos kMaxDelay = kSecond;
+constexpr Nanos kMaxMessageToCrashTime = kSecond;
 
 bool IsFatalLine(Slice line) {
   constexpr Slice kMarkers[] = {"panic: ",
@@ -48,7 +48,7 @@ bool IsUncaughtException(Slice line) {
 }
 
 // Rust, libstdc++ and Redis print the reason on the next line.
-bool HasSecondLine(Slice line) {
+bool ContinuesOnNextLine(Slice line) {
   return (absl::StrContains(line, " panicked at ") &&
           absl::EndsWith(line, ":")) ||
          absl::StartsWith(line, "terminate called after") ||
@@ -80,7 +80,7 @@ Slice FunctionOfFrame(Slice line) {
 void CrashMessage::Begin(Nanos at, Slice message) {
   message_ =
       std::string(absl::StripAsciiWhitespace(message).substr(0, kMaxLineBytes));
-  at_ = at;
+  printed_at_ = at;
 }
 
 void CrashMessage::Add(Nanos at, Slice line) {
@@ -96,13 +96,13 @@ void CrashMessage::Add(Nanos at, Slice line) {
       in_traceback_ = false;
       Begin(at, line);
     }
-  } else if (continues_) {
-    continues_ = false;
+  } else if (continues_on_next_line_) {
+    continues_on_next_line_ = false;
     Begin(at, absl::StrCat(message_, " ", absl::StripAsciiWhitespace(line)));
   } else if (IsFatalLine(line) || IsUncaughtException(line) ||
              (!message_.empty() && absl::StartsWith(line, "Caused by: "))) {
     function_.clear();
-    continues_ = HasSecondLine(line);
+    continues_on_next_line_ = ContinuesOnNextLine(line);
     Begin(at, line);
   } else if (!message_.empty() && function_.empty()) {
     function_ = std::string(FunctionOfFrame(line));
@@ -110,7 +110,7 @@ void CrashMessage::Add(Nanos at, Slice line) {
 }
 
 std::string CrashMessage::Text(Nanos now) const {
-  if (message_.empty() || now - at_ > kMaxDelay) return "";
+  if (message_.empty() || now - printed_at_ > kMaxMessageToCrashTime) return "";
   return function_.empty() ? message_
                            : absl::StrCat(message_, " (in ", function_, ")");
 }

@@ -26,8 +26,8 @@ class CrashMessage {
 
   std::string message_;
   std::string function_;
-  Nanos at_ = 0;
-  bool continues_ = false;     // the next line belongs to the message
+  Nanos printed_at_ = 0;
+  bool continues_on_next_line_ = false;  // the next line belongs to the message
   bool in_traceback_ = false;  // of Python, which prints the message last
 };
 

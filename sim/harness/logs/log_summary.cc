@@ -17,7 +17,7 @@ constexpr std::size_t kMaxEntries = 4'000;
 bool IsWordByte(unsigned char c) { return absl::ascii_isalnum(c) || c >= 0x80; }
 
 // A unit, or a part of a date.
-bool BelongsToNumber(Slice word) {
+bool IsUnitOrDatePart(Slice word) {
   constexpr Slice kWords[] = {"ns",  "us",  "ms",  "s",   "min", "B",   "KB",
                               "MB",  "GB",  "KiB", "MiB", "GiB", "Jan", "Feb",
                               "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep",
@@ -27,7 +27,7 @@ bool BelongsToNumber(Slice word) {
 }
 
 // True if a word of `line` starts with one of `stems`, in any case.
-bool HasStem(Slice line, std::initializer_list<Slice> stems) {
+bool HasWordWithPrefix(Slice line, std::initializer_list<Slice> stems) {
   for (std::size_t i = 0; i < line.size(); ++i) {
     if (i > 0 && IsWordByte(static_cast<unsigned char>(line[i - 1]))) continue;
     for (const Slice stem : stems) {
@@ -56,7 +56,7 @@ std::string LogTemplate(Slice line) {
     const Slice word = take(true);
     const bool is_suffix = gap == "-" && !pattern.empty();
     if (word.find_first_of("0123456789") != Slice::npos ||
-        (after_number && (BelongsToNumber(word) || is_suffix))) {
+        (after_number && (IsUnitOrDatePart(word) || is_suffix))) {
       absl::ConsumeSuffix(&gap, "-");  // a sign, or a part of the id
       if (!after_number) absl::StrAppend(&pattern, gap, "#");
       after_number = true;
@@ -73,13 +73,14 @@ std::string LogTemplate(Slice line) {
 }
 
 LogLevel LevelOf(Slice line) {
-  if (HasStem(line, {"err", "fail", "fatal", "ftl", "panic", "crit", "corrupt",
-                     "exception", "mismatch", "not match", "invalid", "cannot",
-                     "can't", "could not", "unable", "refusing", "E |"})) {
+  if (HasWordWithPrefix(
+          line, {"err", "fail", "fatal", "ftl", "panic", "crit", "corrupt",
+                 "exception", "mismatch", "not match", "invalid", "cannot",
+                 "can't", "could not", "unable", "refusing", "E |"})) {
     return LogLevel::kError;
   }
-  return HasStem(line, {"warn", "wrn", "W |"}) ? LogLevel::kWarning
-                                               : LogLevel::kInfo;
+  return HasWordWithPrefix(line, {"warn", "wrn", "W |"}) ? LogLevel::kWarning
+                                                         : LogLevel::kInfo;
 }
 
 std::vector<std::string> LogSummary::PatternsSince(NodeId node,
@@ -87,7 +88,7 @@ std::vector<std::string> LogSummary::PatternsSince(NodeId node,
   std::vector<std::string> patterns;
   for (const LogEntry& entry : entries_) {
     if (entry.node == node && entry.last_at >= since &&
-        !entry.text.starts_with(kHarnessLinePrefix))
+        !entry.first_line.starts_with(kHarnessLinePrefix))
       patterns.push_back(entry.pattern);
   }
   return patterns;
@@ -96,14 +97,16 @@ std::vector<std::string> LogSummary::PatternsSince(NodeId node,
 void LogSummary::Add(NodeId node, Nanos at, Slice line) {
   std::pair key(node, LogTemplate(line));
   if (key.second.empty()) return;
-  auto known = index_.find(key);
-  if (known == index_.end()) {
+  auto known = entry_index_by_pattern_.find(key);
+  if (known == entry_index_by_pattern_.end()) {
     if (entries_.size() == kMaxEntries) return;
-    entries_.push_back({.node = node,
-                        .pattern = key.second,
-                        .text = std::string(line.substr(0, kMaxLineBytes)),
-                        .first_at = at});
-    known = index_.emplace(std::move(key), entries_.size() - 1).first;
+    entries_.push_back(
+        {.node = node,
+         .pattern = key.second,
+         .first_line = std::string(line.substr(0, kMaxLineBytes)),
+         .first_at = at});
+    known = entry_index_by_pattern_.emplace(std::move(key), entries_.size() - 1)
+                .first;
   }
   LogEntry& entry = entries_[known->second];
   entry.last_at = at;

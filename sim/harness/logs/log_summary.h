@@ -36,7 +36,7 @@ LogLevel LevelOf(Slice line);
 struct LogEntry {
   NodeId node;
   std::string pattern;
-  std::string text;  // the first line
+  std::string first_line;  // the first line
   Nanos first_at = 0;
   Nanos last_at = 0;
   std::uint64_t count = 0;
@@ -55,7 +55,7 @@ class LogSummary {
 
  private:
   std::vector<LogEntry> entries_;
-  std::map<std::pair<NodeId, std::string>, std::size_t> index_;
+  std::map<std::pair<NodeId, std::string>, std::size_t> entry_index_by_pattern_;
 };
 
 }  // namespace wringer::sim

@@ -11,17 +11,17 @@
 
 namespace wringer::sim {
 
-class Chooser {
+class RandomChooser {
  public:
-  explicit Chooser(RandomStream random) : random_(random) {}
+  explicit RandomChooser(RandomStream random) : random_(random) {}
 
-  bool Percent(std::uint32_t percent) {
+  bool PercentChance(std::uint32_t percent) {
     return random_.Chance(percent * 10'000);
   }
   std::int64_t Between(std::int64_t low, std::int64_t high) {
     return random_.Between(low, high);
   }
-  std::uint32_t Count(std::uint32_t low, std::uint32_t high) {
+  std::uint32_t CountBetween(std::uint32_t low, std::uint32_t high) {
     return static_cast<std::uint32_t>(random_.Between(low, high));
   }
   // One element of the array. An element that is listed twice is drawn twice as

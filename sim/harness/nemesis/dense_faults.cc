@@ -14,7 +14,7 @@ namespace {
 
 template <typename T>
 const T& OneOf(Draw* draw, const std::vector<T>& all) {
-  return all[draw->Count(0, std::uint32_t(all.size() - 1))];
+  return all[draw->CountBetween(0, std::uint32_t(all.size() - 1))];
 }
 
 std::int64_t LogUniform(Draw* draw, Bounds range) {
@@ -31,7 +31,7 @@ std::int64_t SquareRoot(std::int64_t n) {
 }
 
 // Proportional to sqrt(visits) to the `power`, which is -1, 0 or 1.
-std::int64_t WeightOf(const Site& site, std::int64_t power) {
+std::int64_t SiteWeight(const Site& site, std::int64_t power) {
   constexpr std::int64_t kOne = 1 << 10;  // in fixed point
   constexpr std::uint64_t kMaxVisits = 1 << 30;
   const std::int64_t root = SquareRoot(
@@ -55,9 +55,9 @@ FaultKind KindOf(Action action) {
       return K::kPartition;
     case Action::kShutdown:
       return K::kShutdown;
-    case Action::kStall:
+    case Action::kThreadStall:
       return K::kStall;
-    case Action::kReset:
+    case Action::kConnectionReset:
       return K::kResetConnections;
     case Action::kClockStep:
       return K::kClockStep;
@@ -77,17 +77,17 @@ FaultKind KindOf(Action action) {
       return K::kClockDrift;
     case Action::kClockFreeze:
       return K::kClockFreeze;
-    case Action::kHoldIn:
-    case Action::kHoldOut:
+    case Action::kHoldInbound:
+    case Action::kHoldOutbound:
     case Action::kOneWayLoss:
-    case Action::kDelay:
+    case Action::kLinkDelay:
       break;
   }
   return K::kLink;
 }
 
 bool IsCrashAction(Action action) {
-  return InfoOf(KindOf(action)).causes >= NodeState::kCrashed;
+  return InfoOf(KindOf(action)).resulting_state >= NodeState::kCrashed;
 }
 
 // The random streams of one fault. The sites have their own, so that a change
@@ -104,7 +104,7 @@ struct FaultDraws {
 
 class Timeline {
  public:
-  Timeline(const SearchInput& input, Mix mix)
+  Timeline(const FaultSearchInput& input, FaultMix mix)
       : input_(input),
         s_(input.scenario),
         mix_(mix),
@@ -117,15 +117,17 @@ class Timeline {
     const bool writes = s_.workload.mix.total() > s_.workload.mix.get;
     may_use_clock_ = has_clients && writes;
     links_to_clients_ =
-        (draw_.Percent(kClientLinksPercent) || servers_.size() == 1) &&
+        (draw_.PercentChance(kClientLinksPercent) || servers_.size() == 1) &&
         has_clients;
-    main_crash_action_ =
-        draw_.Percent(kPowerLossPercent) ? Action::kPowerLoss : Action::kCrash;
+    main_crash_action_ = draw_.PercentChance(kPowerLossPercent)
+                             ? Action::kPowerLoss
+                             : Action::kCrash;
   }
 
   std::vector<FaultSpec> WithSomeActions() && {
-    const bool service_clock = draw_.Percent(kServiceClockPercent[mix_]);
-    long_faults_ = servers_.size() > 1 && draw_.Percent(kLongFaultsPercent);
+    const bool service_clock = draw_.PercentChance(kServiceClockPercent[mix_]);
+    long_faults_ =
+        servers_.size() > 1 && draw_.PercentChance(kLongFaultsPercent);
     std::vector<Action> left = ActionsOfMix();
     std::vector<Action> chosen;
     const Bounds count = kActionsPerRun[mix_];
@@ -134,7 +136,7 @@ class Timeline {
       chosen.push_back(OneOf(&draw_, left));
       std::erase(left, chosen.back());
     }
-    const bool errors = draw_.Percent(kErrorsAndRestartsPercent[mix_]) &&
+    const bool errors = draw_.PercentChance(kErrorsAndRestartsPercent[mix_]) &&
                         IsPossible(Action::kIoError);
     if (errors) chosen.back() = Action::kIoError;
     Fill(chosen, service_clock);
@@ -166,8 +168,9 @@ class Timeline {
 
   std::vector<Action> ActionsOfMix() const {
     std::vector<Action> actions;
-    for (const ActionInMixes& row : kActions) {
-      if (row.in[mix_] && IsPossible(row.action)) actions.push_back(row.action);
+    for (const ActionAvailability& row : kActions) {
+      if (row.enabled[mix_] && IsPossible(row.action))
+        actions.push_back(row.action);
     }
     return actions;
   }
@@ -190,7 +193,7 @@ class Timeline {
   Nanos DrawDuration(Action action, bool timed, Draw* draw) const {
     Bounds divisors = kDurationDivisors;
     if (IsCrashAction(action)) divisors.high = kMaxDowntimeDivisor[mix_];
-    if (long_faults_ && (timed || action == Action::kStall))
+    if (long_faults_ && (timed || action == Action::kThreadStall))
       divisors = kLongDurationDivisors;
     return draw->LogUniform(scale_ / divisors.low, scale_ / divisors.high);
   }
@@ -198,7 +201,7 @@ class Timeline {
   void Fill(std::vector<Action> actions, bool service_clock) {
     for (std::int64_t left = DrawCount(); left > 0; --left) {
       FaultDraws draws = NextDraws();
-      const Action action = draws.main.Percent(kCrashPercent[mix_])
+      const Action action = draws.main.PercentChance(kCrashPercent[mix_])
                                 ? main_crash_action_
                                 : OneOf(&draws.main, actions);
       AddAtTimeOrSite(action, &draws).trigger.service_clock =
@@ -207,7 +210,8 @@ class Timeline {
     if (long_faults_) AddCrashesAtOneSite();
     if (kCrashPercent[mix_] > 0) actions.push_back(main_crash_action_);
     AddRestarts(actions);
-    if (draw_.Percent(kBeyondPercent) && input_.beyond) AddBeyondDesignFaults();
+    if (draw_.PercentChance(kBeyondTolerancePercent) && input_.beyond_tolerance)
+      AddBeyondDesignFaults();
     absl::c_stable_sort(faults_, [](const FaultSpec& a, const FaultSpec& b) {
       return a.trigger.from.value_or(a.trigger.at) <
              b.trigger.from.value_or(b.trigger.at);
@@ -231,14 +235,15 @@ class Timeline {
 
   void AddCrashesAtOneSite() {
     const Action action =
-        draw_.Percent(50) ? Action::kCrash : Action::kPowerLoss;
+        draw_.PercentChance(50) ? Action::kCrash : Action::kPowerLoss;
     FaultDraws first = NextDraws();
     const Site* const site = DrawSite(&first.site, -1, [](const Site& one) {
       return one.visits > 0 && one.is_file() && !one.is_read();
     });
     for (int i = 0; site != nullptr && i < kCrashesAtOneSite; ++i) {
       FaultDraws draws = NextDraws();
-      FaultTrigger trigger = TriggerIn(*turn_.service, *site, s_, &draws.site);
+      FaultTrigger trigger =
+          TriggerAtSiteInService(*turn_.service, *site, s_, &draws.site);
       trigger.from = i == 0 ? 0 : draws.main.Between(0, s_.run.length - 1);
       trigger.after = DrawDelay(&draws.main);
       Add(action, trigger, &draws);
@@ -250,7 +255,7 @@ class Timeline {
   void AddRestarts(const std::vector<Action>& actions) {
     std::vector<Action> deaths;
     absl::c_copy_if(actions, std::back_inserter(deaths), IsCrashAction);
-    const bool first_start = draw_.Percent(kFirstStartPercent);
+    const bool first_start = draw_.PercentChance(kCrashInFirstStartPercent);
     if (!deaths.empty() || absl::c_linear_search(actions, Action::kIoError)) {
       FaultDraws draws = NextDraws();
       FaultTrigger late;
@@ -261,13 +266,14 @@ class Timeline {
     if (deaths.empty()) return;
     FaultDraws draws = NextDraws();
     const Site* const site = DrawSite(&draws.site, 0, [](const Site& one) {
-      return one.visits_at_start > 0 && !one.is_read();
+      return one.visits_before_load > 0 && !one.is_read();
     });
     if (!first_start || site == nullptr) return;
-    FaultTrigger trigger = TriggerIn(*turn_.service, *site, s_, &draws.site);
+    FaultTrigger trigger =
+        TriggerAtSiteInService(*turn_.service, *site, s_, &draws.site);
     const std::uint64_t nodes = trigger.node ? turn_.service->nodes.size() : 1;
-    trigger.count = std::uint64_t(
-        draws.site.LogUniform(1, std::int64_t(site->visits_at_start / nodes)));
+    trigger.count = std::uint64_t(draws.site.LogUniform(
+        1, std::int64_t(site->visits_before_load / nodes)));
     trigger.after = DrawDelay(&draws.main);
     const bool power = absl::c_linear_search(deaths, Action::kPowerLoss);
     Add(power ? Action::kPowerLoss : Action::kCrash, trigger, &draws);
@@ -275,10 +281,10 @@ class Timeline {
 
   // The data must survive somewhere, so at most one disk of several is wiped.
   void AddBeyondDesignFaults() {
-    Action action = draw_.Of(kBeyondActions);
+    Action action = draw_.Of(kBeyondToleranceActions);
     if (action == Action::kWipe && servers_.size() == 1)
       action = Action::kBitRot;
-    std::int64_t count = LogUniform(&draw_, kBeyondFaults);
+    std::int64_t count = LogUniform(&draw_, kBeyondToleranceFaults);
     if (action == Action::kWipe) count = 1;
     for (; count > 0; --count) {
       FaultDraws draws = NextDraws();
@@ -293,11 +299,11 @@ class Timeline {
                        absl::FunctionRef<bool(const Site&)> fits) const {
     std::int64_t total = 0;
     for (const Site& site : turn_.sites)
-      total += fits(site) ? WeightOf(site, power) : 0;
+      total += fits(site) ? SiteWeight(site, power) : 0;
     if (total == 0) return nullptr;
     std::int64_t left = draw->Between(0, total - 1);
     return &*absl::c_find_if(turn_.sites, [&](const Site& site) {
-      return fits(site) && (left -= WeightOf(site, power)) < 0;
+      return fits(site) && (left -= SiteWeight(site, power)) < 0;
     });
   }
 
@@ -307,11 +313,11 @@ class Timeline {
       if (site.visits == 0) return false;
       if (action == Action::kIoError) return site.is_file();
       return !site.is_read() &&
-             (action != Action::kStall || CanStallAt(site, input_.facts));
+             (action != Action::kThreadStall || CanStallAt(site, input_.facts));
     };
-    const bool message = draw->Percent(kLogSitePercent);
-    const std::int64_t power =
-        draw->Between(kWeightPower[mix_].low, kWeightPower[mix_].high);
+    const bool message = draw->PercentChance(kLogSitePercent);
+    const std::int64_t power = draw->Between(kSiteWeightExponent[mix_].low,
+                                             kSiteWeightExponent[mix_].high);
     const Site* const preferred = DrawSite(draw, power, [&](const Site& site) {
       return site.is_message() == message && fits(site);
     });
@@ -319,15 +325,16 @@ class Timeline {
   }
 
   Nanos DrawDelay(Draw* draw) const {
-    if (!draw->Percent(kDelayPercent[mix_])) return 0;
-    return LogUniform(draw, kDelayMicros[mix_]) * kMicrosecond;
+    if (!draw->PercentChance(kDelayAfterSitePercent[mix_])) return 0;
+    return LogUniform(draw, kDelayAfterSiteMicros[mix_]) * kMicrosecond;
   }
 
   FaultSpec& AddAtTimeOrSite(Action action, FaultDraws* draws) {
     Draw& draw = draws->main;
     const Nanos time = draw.Between(0, s_.run.length - 1);
-    const bool stalls = action == Action::kStall;
-    const bool at_site = draw.Percent(kSitePercent[mix_]) && !long_faults_;
+    const bool stalls = action == Action::kThreadStall;
+    const bool at_site =
+        draw.PercentChance(kSitePercent[mix_]) && !long_faults_;
     const Site* const site =
         at_site || stalls ? DrawSiteFor(action, &draws->site) : nullptr;
     if (site == nullptr) {
@@ -335,16 +342,17 @@ class Timeline {
       timed.at = time;
       return Add(stalls ? Action::kPause : action, timed, draws);
     }
-    FaultTrigger trigger = TriggerIn(*turn_.service, *site, s_, &draws->site);
+    FaultTrigger trigger =
+        TriggerAtSiteInService(*turn_.service, *site, s_, &draws->site);
     trigger.from = time;
-    if (draw.Percent(kLaterVisitPercent[mix_]))
-      trigger.count = draw.Count(2, 3);
+    if (draw.PercentChance(kLaterVisitPercent[mix_]))
+      trigger.count = draw.CountBetween(2, 3);
     const bool fails = action == Action::kIoError;
     if (!stalls && !fails) trigger.after = DrawDelay(&draw);
     FaultSpec& fault = Add(action, trigger, draws);
     if (fails) {
-      fault.on = CallsAt(*site, turn_.sites);
-      if (site->text != ".") fault.path = site->text;
+      fault.on = IoCallsToFailAt(*site, turn_.sites);
+      if (site->pattern != ".") fault.path = site->pattern;
     }
     return fault;
   }
@@ -360,9 +368,9 @@ class Timeline {
     fault.trigger = trigger;
     const bool timed = trigger.kind == FaultTrigger::Kind::kAt;
     const Nanos length = DrawDuration(action, timed, draw);
-    if (!info.instant) fault.duration = NanosRange{length, length};
+    if (!info.is_instant) fault.duration = NanosRange{length, length};
     const Target drawn = Target::Node(OneOf(draw, servers_));
-    const Target victim = timed ? drawn : Target::Of(Role::kSame);
+    const Target victim = timed ? drawn : Target::Of(Role::kTriggerNode);
     if (action == Action::kIsolation && links_to_clients_) {
       fault.partition.shape = PartitionShape::kSides;
       fault.partition.sides = {
@@ -376,7 +384,8 @@ class Timeline {
           DrawPeer(timed ? drawn.node : WatchedNode(trigger), draw)};
     } else {
       const bool all = IsCrashAction(action) && action != Action::kWipe &&
-                       servers_.size() > 1 && draw->Percent(kAllNodesPercent);
+                       servers_.size() > 1 &&
+                       draw->PercentChance(kCrashAllNodesPercent);
       fault.nodes = {all ? Target::Of(Role::kAll) : victim};
     }
     DrawEffect(action, draw, &fault);
@@ -386,24 +395,25 @@ class Timeline {
   // The other end of a bad link of `victim`, which is kNoNode if any node may
   // trigger the fault.
   Target DrawPeer(NodeId victim, Draw* draw) const {
-    const bool one = draw->Percent(50);
-    if (links_to_clients_ && (s_.cluster.nodes == 1 || draw->Percent(50))) {
+    const bool one = draw->PercentChance(50);
+    if (links_to_clients_ &&
+        (s_.cluster.nodes == 1 || draw->PercentChance(50))) {
       const NodeId client(kClientNodeBase +
-                          draw->Count(1, s_.workload.clients));
+                          draw->CountBetween(1, s_.workload.clients));
       return one ? Target::Node(client) : Target::Of(Role::kClients);
     }
     if (!one) return Target::Of(Role::kOthers);
     if (victim == kNoNode) return Target::Of(Role::kAny);
-    const std::uint32_t other = draw->Count(1, s_.cluster.nodes - 1);
+    const std::uint32_t other = draw->CountBetween(1, s_.cluster.nodes - 1);
     return Target::Node(NodeId(other < victim.value() ? other : other + 1));
   }
 
   void DrawEffect(Action action, Draw* draw, FaultSpec* fault) const {
-    const std::int64_t sign = draw->Percent(50) ? 1 : -1;
+    const std::int64_t sign = draw->PercentChance(50) ? 1 : -1;
     switch (action) {
       case Action::kPowerLoss:
       case Action::kOsCrash:
-        if (draw->Percent(kLoseAllPercent)) fault->keep = 0;
+        if (draw->PercentChance(kLoseAllUnsyncedPercent)) fault->keep = 0;
         break;
       case Action::kIoError:
         fault->on = {.write = sign < 0, .sync = sign > 0};
@@ -411,17 +421,17 @@ class Timeline {
       case Action::kIoHang:
         fault->on = RandomIoHang{}.on;
         break;
-      case Action::kHoldIn:
+      case Action::kHoldInbound:
         std::swap(fault->link.from, fault->link.to);
         [[fallthrough]];
-      case Action::kHoldOut:
+      case Action::kHoldOutbound:
         fault->link.hold = true;
         break;
       case Action::kOneWayLoss:
         if (sign < 0) std::swap(fault->link.from, fault->link.to);
         fault->link.loss = 1'000'000;
         break;
-      case Action::kDelay: {
+      case Action::kLinkDelay: {
         const Nanos delay = draw->LogUniform(scale_ / kLinkDelayDivisors.low,
                                              scale_ / kLinkDelayDivisors.high);
         fault->link.delay = {delay, delay, 0};
@@ -441,9 +451,9 @@ class Timeline {
     }
   }
 
-  const SearchInput& input_;
+  const FaultSearchInput& input_;
   const Scenario& s_;
-  const Mix mix_;
+  const FaultMix mix_;
   const Nanos scale_;  // durations are fractions of it
   const ServiceSites turn_;
   Draw draw_;  // for the choices of the whole run
@@ -458,15 +468,17 @@ class Timeline {
 
 }  // namespace
 
-std::vector<FaultSpec> DrawDenseFaults(const SearchInput& input, Mix mix) {
+std::vector<FaultSpec> DrawDenseFaults(const FaultSearchInput& input,
+                                       FaultMix mix) {
   return Timeline(input, mix).WithSomeActions();
 }
 
-std::vector<FaultSpec> DrawBroadFaults(const SearchInput& input, Mix mix) {
+std::vector<FaultSpec> DrawBroadFaults(const FaultSearchInput& input,
+                                       FaultMix mix) {
   return Timeline(input, mix).WithAllActions();
 }
 
-ServiceSites SitesForSeed(const SearchInput& input) {
+ServiceSites SitesForSeed(const FaultSearchInput& input) {
   std::vector<ServiceSites> all;
   for (const ServiceNodes& service : input.facts.services) {
     ServiceSites own{.service = &service};
@@ -479,9 +491,10 @@ ServiceSites SitesForSeed(const SearchInput& input) {
   return std::move(all[input.seed % all.size()]);
 }
 
-FaultTrigger TriggerIn(const ServiceNodes& service, const Site& site,
-                       const Scenario& scenario, Draw* draw) {
-  FaultTrigger trigger = TriggerAt(site);
+FaultTrigger TriggerAtSiteInService(const ServiceNodes& service,
+                                    const Site& site, const Scenario& scenario,
+                                    Draw* draw) {
+  FaultTrigger trigger = TriggerAtSite(site);
   if (service.nodes.size() < scenario.cluster.nodes)
     trigger.node = Target::Node(OneOf(draw, service.nodes));
   // A client may print the same text.
@@ -492,7 +505,7 @@ FaultTrigger TriggerIn(const ServiceNodes& service, const Site& site,
 // A stall at a message holds the thread of a program that prints it.
 bool CanStallAt(const Site& site, const NemesisFacts& facts) {
   return !site.is_message() ||
-         (facts.has_guests && !site.text.starts_with(kHarnessLinePrefix));
+         (facts.has_guests && !site.pattern.starts_with(kHarnessLinePrefix));
 }
 
 }  // namespace wringer::sim::swarm

@@ -17,23 +17,26 @@ namespace wringer::sim::swarm {
 
 // Uses a few actions of the mix, and the sites of one service. Consecutive
 // seeds take the services in turn, however many sites each of them has.
-std::vector<FaultSpec> DrawDenseFaults(const SearchInput& input, Mix mix);
+std::vector<FaultSpec> DrawDenseFaults(const FaultSearchInput& input,
+                                       FaultMix mix);
 
 // For the first round of probes, which must reach much code in two runs. Uses
 // the service clock, and all actions of the mix but I/O errors, after which a
 // program may exit for good.
-std::vector<FaultSpec> DrawBroadFaults(const SearchInput& input, Mix mix);
+std::vector<FaultSpec> DrawBroadFaults(const FaultSearchInput& input,
+                                       FaultMix mix);
 
 // The sites of the service whose turn this seed is, and that service.
 struct ServiceSites {
   const ServiceNodes* service = nullptr;  // null if there are no sites
   std::vector<Site> sites{};
 };
-ServiceSites SitesForSeed(const SearchInput& input);
+ServiceSites SitesForSeed(const FaultSearchInput& input);
 
-// Like TriggerAt, but limited to one node of `service` unless that has all.
-FaultTrigger TriggerIn(const ServiceNodes& service, const Site& site,
-                       const Scenario& scenario, Draw* draw);
+// Like TriggerAtSite, but limited to one node of `service` unless that has all.
+FaultTrigger TriggerAtSiteInService(const ServiceNodes& service,
+                                    const Site& site, const Scenario& scenario,
+                                    Draw* draw);
 
 // False if no thread can be held at the site.
 bool CanStallAt(const Site& site, const NemesisFacts& facts);

@@ -24,36 +24,36 @@ enum class SwarmGroup : std::uint8_t {
   kDisk,
   kClocks,
   // Families of faults.
-  kProcessFaults,    // crash, power-loss, os-crash, pause
-  kNetworkFaults,    // partition, link
-  kClockFaults,      // clock-step, clock-drift, clock-freeze
-  kDiskFaults,       // slow-disk, io-error, io-hang, disk-full
-  kDamage,           // wipe, damaged bytes, lost writes, old disks
-  kMembership,       // nodes leave and come back; operators grant epochs
-  kCore,             // nodes that fail permanently after the load
-  kTriggeredFaults,  // faults triggered by events; power loss of all nodes
-  kFeature,          // the feature of the run, its options and its faults
-  kPatterns,         // patterns.h
-  kSites,            // dense_faults.h; the sites of our database
-  kOptions,          // the options that a user's scenario lists
+  kProcessFaults,      // crash, power-loss, os-crash, pause
+  kNetworkFaults,      // partition, link
+  kClockFaults,        // clock-step, clock-drift, clock-freeze
+  kDiskFaults,         // slow-disk, io-error, io-hang, disk-full
+  kCorruptionFaults,   // wipe, damaged bytes, lost writes, old disks
+  kMembership,         // nodes leave and come back; operators grant epochs
+  kPermanentFailures,  // nodes that fail permanently after the load
+  kTriggeredFaults,    // faults triggered by events; power loss of all nodes
+  kFeature,            // the feature of the run, its options and its faults
+  kPatterns,           // patterns.h
+  kSites,              // dense_faults.h; the sites of our database
+  kOptions,            // the options that a user's scenario lists
 };
 
 namespace swarm {
 
-inline constexpr Nanos kWarmUpTime =
-    300 * kMillisecond;  // before the first fault
+// Before the first fault.
+inline constexpr Nanos kWarmUpTime = 300 * kMillisecond;
 
 // Draws the values of one SwarmGroup. `part` selects one of its random streams.
 // A new option should get its own part, so that the other draws do not change.
-class Draw : public Chooser {
+class Draw : public RandomChooser {
  public:
   Draw(std::uint64_t seed, SwarmGroup group, std::uint64_t part = 0)
-      : Chooser(
-            RandomStream(seed, Purpose("swarm"), std::uint64_t(group), part)) {}
+      : RandomChooser(RandomStream(seed, PurposeId("swarm"),
+                                   std::uint64_t(group), part)) {}
 
   // A random time for a fault between kWarmUpTime and `last`. Returns `last` if
   // it is below kWarmUpTime.
-  Nanos Moment(Nanos last) {
+  Nanos FaultTime(Nanos last) {
     return Between(std::min(kWarmUpTime, last), last);
   }
 };

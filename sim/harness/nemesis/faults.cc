@@ -7,15 +7,16 @@
 
 namespace wringer::sim::swarm {
 
-FaultSpec Instant(const std::string& name, FaultKind kind) {
+FaultSpec InstantFault(const std::string& name, FaultKind kind) {
   FaultSpec fault;
   fault.id = absl::StrCat(kTriggeredFaultPrefix, name);
   fault.kind = kind;
   return fault;
 }
 
-FaultSpec Fault(const std::string& name, FaultKind kind, Nanos length) {
-  FaultSpec fault = Instant(name, kind);
+FaultSpec FaultWithDuration(const std::string& name, FaultKind kind,
+                            Nanos length) {
+  FaultSpec fault = InstantFault(name, kind);
   fault.duration = NanosRange{length, length};
   return fault;
 }
@@ -41,7 +42,7 @@ bool ReplaceByCrash(FaultSpec* fault) {
   return true;
 }
 
-void DropDependents(std::vector<FaultSpec>* timeline) {
+void DropOrphanedFaults(std::vector<FaultSpec>* timeline) {
   std::set<std::string> ids;
   for (const FaultSpec& fault : *timeline) ids.insert(fault.id);
   const auto removed = [&](const std::string& id) { return !ids.contains(id); };
@@ -50,7 +51,7 @@ void DropDependents(std::vector<FaultSpec>* timeline) {
            (!fault.faults.empty() && absl::c_all_of(fault.faults, removed));
   });
   for (FaultSpec& heal : *timeline) std::erase_if(heal.faults, removed);
-  if (dropped > 0) DropDependents(timeline);
+  if (dropped > 0) DropOrphanedFaults(timeline);
 }
 
 }  // namespace wringer::sim::swarm

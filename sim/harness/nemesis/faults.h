@@ -23,8 +23,9 @@ FaultSpec LongFault(Draw* draw, const Target& victim,
 
 // ---- faults.cc: building blocks ----
 // A fault that lasts for `length`, and one that has no duration.
-FaultSpec Fault(const std::string& name, FaultKind kind, Nanos length);
-FaultSpec Instant(const std::string& name, FaultKind kind);
+FaultSpec FaultWithDuration(const std::string& name, FaultKind kind,
+                            Nanos length);
+FaultSpec InstantFault(const std::string& name, FaultKind kind);
 // Triggers `fault` when `first` fires (kFault) or ends (kEnd), plus `after`.
 void TriggerAfter(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
                   FaultSpec* fault);
@@ -33,7 +34,7 @@ void TriggerAfter(const FaultSpec& first, FaultTrigger::Kind kind, Nanos after,
 // others.
 bool ReplaceByCrash(FaultSpec* fault);
 // Removes faults that wait for a removed fault, or heal only removed faults.
-void DropDependents(std::vector<FaultSpec>* timeline);
+void DropOrphanedFaults(std::vector<FaultSpec>* timeline);
 
 }  // namespace wringer::sim::swarm
 

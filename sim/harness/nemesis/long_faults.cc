@@ -13,7 +13,8 @@ FaultSpec LongFault(Draw* draw, const Target& victim,
                                   FaultKind::kPowerLoss, FaultKind::kPause,
                                   FaultKind::kIoHang,    FaultKind::kPartition,
                                   FaultKind::kPartition, FaultKind::kPartition};
-  FaultSpec fault = Fault("long", draw->Of(kKinds), facts.long_fault);
+  FaultSpec fault =
+      FaultWithDuration("long", draw->Of(kKinds), facts.long_fault_duration);
   if (fault.kind == FaultKind::kIoHang && !facts.tolerates_bad_hardware) {
     fault.kind = FaultKind::kPause;
   }
@@ -23,16 +24,16 @@ FaultSpec LongFault(Draw* draw, const Target& victim,
     return fault;
   }
   PartitionParams& cut = fault.partition;
-  if (draw->Percent(40) && facts.tolerates_one_way_links) {
+  if (draw->PercentChance(40) && facts.tolerates_one_way_links) {
     cut.shape = PartitionShape::kOneWay;
     cut.from = {victim};
     cut.to = {Target::Of(Role::kOthers)};
-    if (draw->Percent(50)) std::swap(cut.from, cut.to);
+    if (draw->PercentChance(50)) std::swap(cut.from, cut.to);
     return fault;
   }
   cut.shape = PartitionShape::kIsolate;
   cut.isolate = {victim};
-  if (draw->Percent(50)) cut.except = {Target::Of(Role::kClients)};
+  if (draw->PercentChance(50)) cut.except = {Target::Of(Role::kClients)};
   return fault;
 }
 

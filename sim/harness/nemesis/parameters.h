@@ -20,12 +20,12 @@
 namespace wringer::sim::swarm {
 
 // A column of the table. The first two are for clusters.
-enum class Mix : std::uint8_t { kNarrow, kWide, kSingle, kSingleWide };
+enum class FaultMix : std::uint8_t { kNarrow, kWide, kSingle, kSingleWide };
 
 template <typename T>
-struct ByMix {
+struct PerMix {
   T values[4];
-  constexpr const T& operator[](Mix mix) const {
+  constexpr const T& operator[](FaultMix mix) const {
     return values[std::size_t(mix)];
   }
 };
@@ -42,13 +42,13 @@ enum class Action : std::uint8_t {
   kIoError,  // of the call of its site, or else of the next write or sync
   kPause,
   kIsolation,
-  kHoldIn,
-  kHoldOut,
+  kHoldInbound,
+  kHoldOutbound,
   kOneWayLoss,
   kShutdown,
-  kStall,
-  kDelay,
-  kReset,
+  kThreadStall,
+  kLinkDelay,
+  kConnectionReset,
   kClockStep,
   kSlowDisk,
   kOsCrash,
@@ -60,9 +60,9 @@ enum class Action : std::uint8_t {
   kClockFreeze,
 };
 
-struct ActionInMixes {
+struct ActionAvailability {
   Action action;
-  ByMix<bool> in;
+  PerMix<bool> enabled;
 };
 
 // clang-format off
@@ -71,55 +71,55 @@ struct ActionInMixes {
 // Of the seeds of a cluster. Raft: patterns hit two bugs more often.
 inline constexpr std::uint32_t kPatternPercent = 25;
 // Of the other seeds. Guess: only the wide mixes reach some bugs at all.
-inline constexpr std::uint32_t kWidePercent = 25;
+inline constexpr std::uint32_t kWideMixPercent = 25;
 
 // ---- the mixes ----                                   narrow     wide    single   single-wide
-inline constexpr ByMix<Slice> kMixNames =             {{"narrow",  "wide",  "single", "single-wide"}};
+inline constexpr PerMix<Slice> kMixNames =             {{"narrow",  "wide",  "single", "single-wide"}};
 // Raft; single. On one node, the service clock lets 6 to 10 of them fire.
-inline constexpr ByMix<Bounds> kFaultsPerNode =       {{{7, 42},  {8, 60},  {8, 60},  {8, 60}}};
+inline constexpr PerMix<Bounds> kFaultsPerNode =       {{{7, 42},  {8, 60},  {8, 60},  {8, 60}}};
 // How many actions a run uses, uniform. With all of them, a shallow bug would
 // hide the others (Groce et al., Swarm Testing, ISSTA 2012). Raft; single.
-inline constexpr ByMix<Bounds> kActionsPerRun =       {{{2, 6},   {2, 7},   {2, 3},   {2, 3}}};
+inline constexpr PerMix<Bounds> kActionsPerRun =       {{{2, 6},   {2, 7},   {2, 3},   {2, 3}}};
 // These faults are all crashes, or all power losses, whatever the actions of
 // the run are. Single: only a restart shows what is on the disk.
-inline constexpr ByMix<std::uint32_t> kCrashPercent = {{0,        0,        50,       50}};
+inline constexpr PerMix<std::uint32_t> kCrashPercent = {{0,        0,        50,       50}};
 // Faults at a site instead of a time. Raft; single.
-inline constexpr ByMix<std::uint32_t> kSitePercent =  {{50,       50,       90,       90}};
+inline constexpr PerMix<std::uint32_t> kSitePercent =  {{50,       50,       90,       90}};
 // A site is drawn with the weight sqrt(visits) to this power, which is uniform
 // for each fault. Raft; single. Guess: +1, for bugs on the write path.
-inline constexpr ByMix<Bounds> kWeightPower =         {{{-1, -1}, {-1, 0},  {-1, 1},  {-1, 1}}};
+inline constexpr PerMix<Bounds> kSiteWeightExponent =         {{{-1, -1}, {-1, 0},  {-1, 1},  {-1, 1}}};
 // Faults that wait for the second or third visit of their site, because one
 // task may make the same call several times. Raft; single.
-inline constexpr ByMix<std::uint32_t> kLaterVisitPercent = {{0,        40,       40,       40}};
+inline constexpr PerMix<std::uint32_t> kLaterVisitPercent = {{0,        40,       40,       40}};
 // Faults that fire some time after their site, in which other threads may
 // respond as if the call were done, and that time in microseconds. Raft; single.
-inline constexpr ByMix<std::uint32_t> kDelayPercent = {{50,       50,       80,       80}};
-inline constexpr ByMix<Bounds> kDelayMicros = {{{100, 100'000}, {100, 200'000}, {5'000, 200'000}, {5'000, 200'000}}};
+inline constexpr PerMix<std::uint32_t> kDelayAfterSitePercent = {{50,       50,       80,       80}};
+inline constexpr PerMix<Bounds> kDelayAfterSiteMicros = {{{100, 100'000}, {100, 200'000}, {5'000, 200'000}, {5'000, 200'000}}};
 // A crashed node stays down for at most the load divided by this. Raft; single.
-inline constexpr ByMix<std::int64_t> kMaxDowntimeDivisor =  {{4,        4,        30,       30}};
+inline constexpr PerMix<std::int64_t> kMaxDowntimeDivisor =  {{4,        4,        30,       30}};
 // Runs with I/O errors, after each of which its node restarts. Four bugs in
 // docs/reference/bugs-found.md need that. A single node restarts often anyway.
-inline constexpr ByMix<std::uint32_t> kErrorsAndRestartsPercent = {{30,   30,       0,        0}};
+inline constexpr PerMix<std::uint32_t> kErrorsAndRestartsPercent = {{30,   30,       0,        0}};
 // Runs whose faults are timed by the service clock. Single: 2 of 14 runs of
 // etcd starved with it, and 5 of 10 without. Guess for clusters: the trial had
 // no such clock, and some bugs need a fault during an election.
-inline constexpr ByMix<std::uint32_t> kServiceClockPercent = {{50,       50,       100,      100}};
+inline constexpr PerMix<std::uint32_t> kServiceClockPercent = {{50,       50,       100,      100}};
 
-inline constexpr ActionInMixes kActions[] = {
+inline constexpr ActionAvailability kActions[] = {
     // Raft; single.
     {Action::kCrash,                                  {{true,     true,     true,     false}}},
     {Action::kPowerLoss,                              {{true,     true,     true,     false}}},
     {Action::kIoError,                                {{true,     true,     true,     false}}},
     {Action::kShutdown,                               {{false,    true,     true,     false}}},
-    {Action::kStall,                                  {{true,     true,     true,     false}}},
+    {Action::kThreadStall,                                  {{true,     true,     true,     false}}},
     // Raft. Guess for one node, whose links lead to its clients.
     {Action::kPause,                                  {{true,     true,     false,    true}}},
     {Action::kIsolation,                              {{true,     true,     false,    false}}},
-    {Action::kHoldIn,                                 {{true,     true,     false,    true}}},
-    {Action::kHoldOut,                                {{true,     true,     false,    true}}},
+    {Action::kHoldInbound,                                 {{true,     true,     false,    true}}},
+    {Action::kHoldOutbound,                                {{true,     true,     false,    true}}},
     {Action::kOneWayLoss,                             {{true,     true,     false,    true}}},
-    {Action::kDelay,                                  {{false,    true,     false,    false}}},
-    {Action::kReset,                                  {{false,    true,     false,    true}}},
+    {Action::kLinkDelay,                                  {{false,    true,     false,    false}}},
+    {Action::kConnectionReset,                                  {{false,    true,     false,    true}}},
     // Guess. A clock step has found a bug in beanstalkd.
     {Action::kClockStep,                              {{false,    true,     false,    true}}},
     {Action::kSlowDisk,                               {{false,    true,     false,    true}}},
@@ -151,11 +151,11 @@ inline constexpr std::uint32_t kLogSitePercent = 30;
 // Of the runs with kCrashPercent, those with power losses. Single.
 inline constexpr std::uint32_t kPowerLossPercent = 67;
 // Power losses that keep no unsynced data. Raft; single.
-inline constexpr std::uint32_t kLoseAllPercent = 50;
+inline constexpr std::uint32_t kLoseAllUnsyncedPercent = 50;
 // Crashes of all nodes, because replicas hide what one of them loses. Raft.
-inline constexpr std::uint32_t kAllNodesPercent = 10;
+inline constexpr std::uint32_t kCrashAllNodesPercent = 10;
 // Of the runs with crashes, those with one in the first start. Single.
-inline constexpr std::uint32_t kFirstStartPercent = 25;
+inline constexpr std::uint32_t kCrashInFirstStartPercent = 25;
 // Runs of a cluster in which bad links also lead to clients, because some
 // servers talk to nobody else. Guess.
 inline constexpr std::uint32_t kClientLinksPercent = 25;
@@ -167,9 +167,9 @@ inline constexpr Bounds kSlowDiskFactor = {2, 200};
 // ---- --beyond ----
 // Such runs also get a few faults of one of these actions. Dense corruption
 // would soon destroy every replica. Guess.
-inline constexpr std::uint32_t kBeyondPercent = 60;
-inline constexpr Bounds kBeyondFaults = {1, 4};
-inline constexpr Action kBeyondActions[] = {
+inline constexpr std::uint32_t kBeyondTolerancePercent = 60;
+inline constexpr Bounds kBeyondToleranceFaults = {1, 4};
+inline constexpr Action kBeyondToleranceActions[] = {
     Action::kWipe,   Action::kBitRot,     Action::kDiskFull,   Action::kIoError,
     Action::kIoHang, Action::kClockDrift, Action::kClockFreeze};
 

@@ -16,7 +16,7 @@ namespace {
 
 // Patterns are sized for at most this much time. A longer run gets more of
 // them.
-constexpr Nanos kMaxScale = 12 * kSecond;
+constexpr Nanos kMaxPatternTimeScale = 12 * kSecond;
 
 class Schedule;
 
@@ -51,34 +51,35 @@ struct Pattern {
 
 class Schedule {
  public:
-  explicit Schedule(const SearchInput& input)
+  explicit Schedule(const FaultSearchInput& input)
       : draw_(input.seed, SwarmGroup::kPatterns),
         facts_(input.facts),
         turn_(SitesForSeed(input)),
         s_(input.scenario),
-        scale_(std::min(s_.run.length, kMaxScale)),
+        scale_(std::min(s_.run.length, kMaxPatternTimeScale)),
         peers_{Target::Of(Role::kOthers)} {
     // Some servers talk only to their clients.
-    if (s_.workload.clients > 0 && draw_.Percent(25))
+    if (s_.workload.clients > 0 && draw_.PercentChance(25))
       peers_.push_back(Target::Of(Role::kClients));
     // A bug that every power loss exposes would hide those of other deaths.
     crash_kinds_ = {FaultKind::kCrash, FaultKind::kPowerLoss};
-    if (facts_.has_guests && draw_.Percent(40))
+    if (facts_.has_guests && draw_.PercentChance(40))
       crash_kinds_.push_back(FaultKind::kShutdown);
-    if (draw_.Percent(50))
+    if (draw_.PercentChance(50))
       crash_kinds_ = {crash_kinds_[Index(crash_kinds_.size())]};
   }
 
   // REQUIRES: `all` is not empty.
   std::vector<FaultSpec> Faults(std::vector<Pattern> all) && {
     // Restarting a node that is stuck would hide its bug.
-    if (draw_.Percent(20) && std::ranges::any_of(all, &Pattern::hits_one)) {
+    if (draw_.PercentChance(20) &&
+        std::ranges::any_of(all, &Pattern::hits_one)) {
       only_victim_ = AnyNode();
       std::erase_if(all, std::not_fn(&Pattern::hits_one));
     }
     // Some bugs need a restart while the network is broken, so the two kinds of
     // pattern may follow independent schedules.
-    if (draw_.Percent(30)) {
+    if (draw_.PercentChance(30)) {
       std::vector<Pattern> of_links;
       std::ranges::copy_if(all, std::back_inserter(of_links),
                            &Pattern::hits_links);
@@ -86,12 +87,12 @@ class Schedule {
       Fill(of_links);
     }
     Fill(all);
-    if (s_.network.order == MessageOrder::kAny && draw_.Percent(70))
+    if (s_.network.order == MessageOrder::kAny && draw_.PercentChance(70))
       AddStragglers();
     std::erase_if(faults_, [this](const FaultSpec& fault) {
       return fault.trigger.from.value_or(fault.trigger.at) >= s_.run.length;
     });
-    DropDependents(&faults_);
+    DropOrphanedFaults(&faults_);
     return std::move(faults_);
   }
 
@@ -101,16 +102,16 @@ class Schedule {
     const Nanos length = DrawShortDuration();
     const Nanos gap = draw_.LogUniform(kMillisecond, scale_ / 8);
     const FaultSpec first = AddCrash(Victim(), 0, length);
-    FaultSpec& second = AddCrash(Target::Of(Role::kSame), 0, length);
+    FaultSpec& second = AddCrash(Target::Of(Role::kTriggerNode), 0, length);
     second.trigger = {};
-    TriggerAfter(first, FaultTrigger::Kind::kEnd, gap, &second);
+    TriggerAfter(first, FaultTrigger::Kind::kFaultEnd, gap, &second);
     return 2 * length + gap;
   }
 
   Nanos RollingRestart() {
     const Nanos step = DrawLongDuration() / 2;
     const std::uint32_t nodes = s_.cluster.nodes;
-    const std::uint32_t first = draw_.Count(0, nodes - 1);
+    const std::uint32_t first = draw_.CountBetween(0, nodes - 1);
     for (std::uint32_t i = 0; i < nodes; ++i) {
       const Nanos length = step * draw_.Between(20, 120) / 100;
       AddCrash(Target::Node(NodeId(1 + (first + i) % nodes)), i * step, length);
@@ -123,7 +124,7 @@ class Schedule {
   Nanos RestartAllButIsolated() {
     const Target isolated = AnyNode();
     const Nanos down = DrawShortDuration();
-    const Nanos step = draw_.Percent(70) ? 0 : down;
+    const Nanos step = draw_.PercentChance(70) ? 0 : down;
     Nanos start = DrawLongDuration() / 2;
     for (std::uint32_t i = 1; i <= s_.cluster.nodes; ++i) {
       const Target node = Target::Node(NodeId(i));
@@ -146,16 +147,17 @@ class Schedule {
         });
     const FaultTrigger trigger =
         sites.empty()
-            ? TriggerAt({.call = "write", .text = kAnySocket})
-            : TriggerIn(*turn_.service, sites[Index(sites.size())], s_, &draw_);
+            ? TriggerAtSite({.call = "write", .pattern = kAnySocket})
+            : TriggerAtSiteInService(*turn_.service, sites[Index(sites.size())],
+                                     s_, &draw_);
     const Nanos length = draw_.LogUniform(scale_ / 300, scale_ / 15);
     const Nanos count = draw_.Between(4, 12);
     for (Nanos i = 0; i < count; ++i) {
       FaultSpec& stall = Add(FaultKind::kStall, 0, length);
-      stall.nodes = {Target::Of(Role::kSame)};
+      stall.nodes = {Target::Of(Role::kTriggerNode)};
       stall.trigger = trigger;
       stall.trigger.from = now_ + i * length * 3 / 2;
-      stall.trigger.count = draw_.Count(1, 4);
+      stall.trigger.count = draw_.CountBetween(1, 4);
     }
     return count * length * 3 / 2;
   }
@@ -178,7 +180,7 @@ class Schedule {
   Nanos IsolateEachLeader() {
     const Target leader = Target::Of(Role::kLeader);
     const Nanos max_length = scale_ / 2;
-    const std::uint32_t elections = draw_.Count(1, 3);
+    const std::uint32_t elections = draw_.CountBetween(1, 3);
     AddIsolation(leader, 0, max_length);
     std::string isolated = faults_.back().id;
     for (std::uint32_t i = 1; i <= elections; ++i) {
@@ -200,7 +202,7 @@ class Schedule {
 
   Nanos Hold() {
     const Nanos length = DrawLongDuration();
-    const bool inbound = draw_.Percent(65);
+    const bool inbound = draw_.PercentChance(65);
     AddLink(Victim(), inbound, 0, length).hold = true;
     return length;
   }
@@ -214,8 +216,8 @@ class Schedule {
     const Nanos step = delay * draw_.Between(20, 120) / 100;
     const Nanos cut_at = steps * step + lag * draw_.Between(100, 150) / 100;
     const Nanos cut =
-        draw_.Percent(80) ? lag * draw_.Between(100, 150) / 100 : 0;
-    const bool inbound = draw_.Percent(75);
+        draw_.PercentChance(80) ? lag * draw_.Between(100, 150) / 100 : 0;
+    const bool inbound = draw_.PercentChance(75);
     Target victim = Victim();
     for (Nanos i = 0; i < steps; ++i) {
       AddLink(victim, inbound, i * step, cut_at + cut - i * step).delay = {
@@ -224,7 +226,7 @@ class Schedule {
       if (victim == Target::Of(Role::kLeader))
         victim = Target::Of(Role::kOldLeader);
     }
-    if (cut > 0 && draw_.Percent(30)) {
+    if (cut > 0 && draw_.PercentChance(30)) {
       AddIsolation(victim, cut_at, cut);
     } else if (cut > 0) {
       AddLink(victim, !inbound, cut_at, cut).loss = 1'000'000;
@@ -237,11 +239,11 @@ class Schedule {
   // serves without a node. If it outlasts the load, it counts as permanent.
   Nanos LongOutage() {
     FaultSpec fault = LongFault(&draw_, Victim(), facts_);
-    FaultSpec& added = Add(fault.kind, 0, facts_.long_fault);
+    FaultSpec& added = Add(fault.kind, 0, facts_.long_fault_duration);
     fault.id = added.id;
     fault.trigger = added.trigger;
     added = std::move(fault);
-    return 2 * facts_.long_fault;
+    return 2 * facts_.long_fault_duration;
   }
 
  private:
@@ -249,7 +251,7 @@ class Schedule {
   void Fill(const std::vector<Pattern>& all) {
     if (all.empty()) return;
     std::vector<Pattern> chosen;
-    for (std::uint32_t left = draw_.Count(1, 4); left > 0; --left)
+    for (std::uint32_t left = draw_.CountBetween(1, 4); left > 0; --left)
       chosen.push_back(all[Index(all.size())]);
     for (now_ = draw_.Between(scale_ / 30, scale_ / 6); now_ < s_.run.length;) {
       const Pattern& pattern = chosen[Index(chosen.size())];
@@ -262,15 +264,16 @@ class Schedule {
   }
 
   std::size_t Index(std::size_t size) {
-    return draw_.Count(0, std::uint32_t(size - 1));
+    return draw_.CountBetween(0, std::uint32_t(size - 1));
   }
   Target AnyNode() {
-    return Target::Node(NodeId(draw_.Count(1, s_.cluster.nodes)));
+    return Target::Node(NodeId(draw_.CountBetween(1, s_.cluster.nodes)));
   }
   Target Victim() {
     if (only_victim_) return *only_victim_;
-    return facts_.has_leader && draw_.Percent(70) ? Target::Of(Role::kLeader)
-                                                  : AnyNode();
+    return facts_.has_leader && draw_.PercentChance(70)
+               ? Target::Of(Role::kLeader)
+               : AnyNode();
   }
   Nanos DrawShortDuration() {
     return draw_.LogUniform(scale_ / 200, scale_ / 6);
@@ -286,14 +289,14 @@ class Schedule {
     fault.id = absl::StrCat(name_, "-", faults_.size());
     fault.kind = kind;
     fault.trigger.at = now_ + start;
-    if (!InfoOf(kind).instant) fault.duration = NanosRange{length, length};
+    if (!InfoOf(kind).is_instant) fault.duration = NanosRange{length, length};
     return fault;
   }
   FaultSpec& AddCrash(const Target& victim, Nanos start, Nanos length) {
     FaultSpec& fault =
         Add(crash_kinds_[Index(crash_kinds_.size())], start, length);
     fault.nodes = {victim};
-    if (fault.kind == FaultKind::kPowerLoss && draw_.Percent(50))
+    if (fault.kind == FaultKind::kPowerLoss && draw_.PercentChance(50))
       fault.keep = 0;
     return fault;
   }
@@ -350,13 +353,13 @@ constexpr Pattern kPatterns[] = {
 };
 // clang-format on
 
-bool MeetsRequirement(const SearchInput& input, Requirement needs) {
+bool MeetsRequirement(const FaultSearchInput& input, Requirement needs) {
   const Scenario& s = input.scenario;
   switch (needs) {
     case Requirement::kThreeNodes:
       return s.cluster.nodes > 2;
     case Requirement::kElections:
-      return input.facts.leader_changes;
+      return input.facts.has_failover;
     case Requirement::kConnections:
       return input.facts.has_connections;
     case Requirement::kNothing:
@@ -373,8 +376,8 @@ std::vector<std::string> PatternNames() {
   return names;
 }
 
-std::optional<std::vector<FaultSpec>> DrawPatterns(const SearchInput& input,
-                                                   Slice only) {
+std::optional<std::vector<FaultSpec>> DrawPatterns(
+    const FaultSearchInput& input, Slice only) {
   std::vector<Pattern> all;
   for (const Pattern& pattern : kPatterns) {
     if (MeetsRequirement(input, pattern.needs) &&

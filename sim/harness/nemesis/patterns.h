@@ -22,8 +22,8 @@ std::vector<std::string> PatternNames();
 // Fills run.length with a few kinds of pattern, or with the one named `only`.
 // The ids of a pattern's faults begin with its name. Returns nothing if the
 // system can have none of them. A pure function.
-std::optional<std::vector<FaultSpec>> DrawPatterns(const SearchInput& input,
-                                                   Slice only = "");
+std::optional<std::vector<FaultSpec>> DrawPatterns(
+    const FaultSearchInput& input, Slice only = "");
 
 }  // namespace wringer::sim::swarm
 

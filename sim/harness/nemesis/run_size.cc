@@ -40,12 +40,12 @@ bool MayShortenLoad(const FixedKeys& fixed) {
          base.workload.script.empty();
 }
 
-Nanos DrawLength(std::uint64_t seed, const FixedKeys& fixed) {
+Nanos DrawLoadLength(std::uint64_t seed, const FixedKeys& fixed) {
   const Nanos length = fixed.base().run.length;
   // A probe needs the whole load to reach its sites.
-  const bool brief = MayShortenLoad(fixed) && !HasFullEnding(seed) &&
-                     !IsProbe(seed) &&
-                     Draw(seed, SwarmGroup::kRun).Percent(kShortLoadPercent);
+  const bool brief =
+      MayShortenLoad(fixed) && !HasFullEnding(seed) && !IsProbeSeed(seed) &&
+      Draw(seed, SwarmGroup::kRun).PercentChance(kShortLoadPercent);
   return brief ? std::min(length, kShortLoadLength) : length;
 }
 

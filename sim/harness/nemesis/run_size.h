@@ -23,7 +23,7 @@ void DrawEnding(std::uint64_t seed, const FixedKeys& fixed, Scenario* s);
 bool MayShortenLoad(const FixedKeys& fixed);
 
 // A brief load for some seeds with a short ending; otherwise run.length.
-Nanos DrawLength(std::uint64_t seed, const FixedKeys& fixed);
+Nanos DrawLoadLength(std::uint64_t seed, const FixedKeys& fixed);
 
 }  // namespace wringer::sim::swarm
 

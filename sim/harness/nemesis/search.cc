@@ -15,7 +15,7 @@ constexpr std::uint64_t kLastRestartProbe = 2;
 
 // Under dense faults, four probes of etcd served no operation, and so showed no
 // site of the write path. The last third of the load is left for the recovery.
-FaultSpec RestartOfAll(FaultKind kind, const Scenario& s) {
+FaultSpec RestartAllNodesFault(FaultKind kind, const Scenario& s) {
   FaultSpec fault;
   fault.id = "restart";
   fault.kind = kind;
@@ -30,15 +30,16 @@ bool IsCluster(const NemesisFacts& facts) {
   return facts.services.size() > 1 || facts.services[0].nodes.size() > 1;
 }
 
-std::vector<FaultSpec> DrawProbe(const SearchInput& input, Mix mix) {
+std::vector<FaultSpec> DrawProbeRunFaults(const FaultSearchInput& input,
+                                          FaultMix mix) {
   if (input.seed > kLastProbeOfFirstRound) return DrawDenseFaults(input, mix);
   if (input.seed > kLastRestartProbe) {
     return DrawBroadFaults(
-        input, IsCluster(input.facts) ? Mix::kNarrow : Mix::kSingle);
+        input, IsCluster(input.facts) ? FaultMix::kNarrow : FaultMix::kSingle);
   }
-  return {
-      RestartOfAll(input.seed == 1 ? FaultKind::kCrash : FaultKind::kPowerLoss,
-                   input.scenario)};
+  return {RestartAllNodesFault(
+      input.seed == 1 ? FaultKind::kCrash : FaultKind::kPowerLoss,
+      input.scenario)};
 }
 
 }  // namespace
@@ -51,22 +52,24 @@ std::vector<std::string> SearchFeatures() {
   return names;
 }
 
-std::optional<std::vector<FaultSpec>> DrawTimeline(const SearchInput& input,
-                                                   Slice feature) {
+std::optional<std::vector<FaultSpec>> DrawTimeline(
+    const FaultSearchInput& input, Slice feature) {
   if (input.facts.services.empty()) return std::vector<FaultSpec>();
   const bool cluster = IsCluster(input.facts);
   Draw draw(input.seed, SwarmGroup::kFeature);
-  const bool patterns = draw.Percent(kPatternPercent) && cluster;
-  const bool wide = draw.Percent(kWidePercent);
-  const Mix mix = cluster ? (wide ? Mix::kWide : Mix::kNarrow)
-                          : (wide ? Mix::kSingleWide : Mix::kSingle);
-  if (IsProbe(input.seed)) return DrawProbe(input, mix);
+  const bool patterns = draw.PercentChance(kPatternPercent) && cluster;
+  const bool wide = draw.PercentChance(kWideMixPercent);
+  const FaultMix mix = cluster
+                           ? (wide ? FaultMix::kWide : FaultMix::kNarrow)
+                           : (wide ? FaultMix::kSingleWide : FaultMix::kSingle);
+  if (IsProbeSeed(input.seed)) return DrawProbeRunFaults(input, mix);
   if (feature.empty()) {
     if (patterns) return DrawPatterns(input);
     return DrawDenseFaults(input, mix);
   }
   for (std::size_t i = 0; i < std::size(kMixNames.values); ++i) {
-    if (feature == kMixNames[Mix(i)]) return DrawDenseFaults(input, Mix(i));
+    if (feature == kMixNames[FaultMix(i)])
+      return DrawDenseFaults(input, FaultMix(i));
   }
   return DrawPatterns(input, feature == kAllPatterns ? "" : feature);
 }

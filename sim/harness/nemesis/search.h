@@ -25,12 +25,12 @@
 
 namespace wringer::sim::swarm {
 
-struct SearchInput {
+struct FaultSearchInput {
   std::uint64_t seed = 0;
   const Scenario& scenario;  // its nodes, clients and run.length are final
   const NemesisFacts& facts;
   const std::vector<Site>& sites;  // see LastProbeFor; may be empty
-  bool beyond = false;             // see GenerationOptions
+  bool beyond_tolerance = false;   // see GenerationOptions
 };
 
 // The mixes, "patterns", and the name of each pattern.
@@ -39,8 +39,8 @@ std::vector<std::string> SearchFeatures();
 // Returns an ordinary timeline. `feature` is empty, or one of SearchFeatures,
 // which then replaces the choice of all seeds but the probes. Returns nothing
 // if the system cannot have that feature. A pure function.
-std::optional<std::vector<FaultSpec>> DrawTimeline(const SearchInput& input,
-                                                   Slice feature = "");
+std::optional<std::vector<FaultSpec>> DrawTimeline(
+    const FaultSearchInput& input, Slice feature = "");
 
 // True if the fault may fire before the load begins.
 inline bool MayHitFirstStart(const FaultSpec& fault) {

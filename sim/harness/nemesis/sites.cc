@@ -28,7 +28,7 @@ std::vector<Slice> WordsOf(Slice text) {
 }
 
 // For each word of `text`, a copy with a * in its place.
-std::vector<std::string> WithOneWildcard(Slice text) {
+std::vector<std::string> SingleWildcardVariants(Slice text) {
   std::vector<std::string> patterns;
   for (const Slice word : WordsOf(text)) {
     patterns.push_back(std::string(text).replace(
@@ -59,10 +59,10 @@ bool IsWrite(const Site& site) {
 
 std::string NameOf(const Site& site) {
   return absl::StrCat(site.service, site.service.empty() ? "" : ": ", site.call,
-                      " ", site.text);
+                      " ", site.pattern);
 }
 
-std::string PatternOf(Slice path) {
+std::string PathPatternOf(Slice path) {
   std::string pattern;
   std::size_t copied = 0;
   for (const Slice word : WordsOf(path)) {
@@ -74,101 +74,104 @@ std::string PatternOf(Slice path) {
   return absl::StrCat(pattern, path.substr(copied));
 }
 
-FaultTrigger TriggerAt(const Site& site) {
+FaultTrigger TriggerAtSite(const Site& site) {
   FaultTrigger trigger;
   if (site.is_message()) {
     trigger.kind = FaultTrigger::Kind::kLog;
-    trigger.text = site.text;
+    trigger.text = site.pattern;
   } else {
     trigger.kind = FaultTrigger::Kind::kCall;
     trigger.text = site.call;
-    trigger.file = site.text;
+    trigger.file = site.pattern;
   }
   return trigger;
 }
 
-IoCalls CallsAt(const Site& site, const std::vector<Site>& all) {
+IoCalls IoCallsToFailAt(const Site& site, const std::vector<Site>& all) {
   if (site.is_read()) return {.read = true};
   if (IsWrite(site)) return {.write = true};
   // To open a file may mean to create it, or to truncate it.
   if (!site.call.ends_with("sync"))
     return {.write = site.call.starts_with("open"), .names = true};
-  const std::string inside = site.text + "/";
-  bool is_directory = site.text == ".";
+  const std::string inside = site.pattern + "/";
+  bool is_directory = site.pattern == ".";
   bool is_written = false;
   for (const Site& other : all) {
     if (other.service != site.service || !other.is_file()) continue;
-    is_directory |= other.text.starts_with(inside);
-    is_written |= other.text == site.text && IsWrite(other);
+    is_directory |= other.pattern.starts_with(inside);
+    is_written |= other.pattern == site.pattern && IsWrite(other);
   }
   return {.sync = !is_directory, .names = is_directory || !is_written};
 }
 
 void SiteTable::Add(const Site& site, std::map<Key, Site>* sites) {
   const auto [place, is_new] =
-      sites->try_emplace(Key(site.service, site.call, site.text), site);
+      sites->try_emplace(Key(site.service, site.call, site.pattern), site);
   if (is_new) return;
   Site& known = place->second;
   known.visits += site.visits;
-  known.visits_at_start = std::max(known.visits_at_start, site.visits_at_start);
+  known.visits_before_load =
+      std::max(known.visits_before_load, site.visits_before_load);
 }
 
-SiteTable::Name SiteTable::NameIn(const Site& site, std::string text) {
+SiteTable::SiteName SiteTable::MakeSiteName(const Site& site,
+                                            std::string text) {
   return {site.service, site.is_message(), std::move(text)};
 }
 
 void SiteTable::AddRun(const std::vector<Site>& reached) {
   if (reached.empty()) return;
-  ++runs_;
-  std::set<Name> names;
+  ++run_count_;
+  std::set<SiteName> names;
   for (const Site& site : reached) {
     Add(site, &sites_);
-    names.insert(NameIn(site, site.text));
+    names.insert(MakeSiteName(site, site.pattern));
   }
-  for (const Name& name : names) ++run_counts_by_name_[name];
+  for (const SiteName& name : names) ++run_counts_by_name_[name];
 }
 
 std::vector<Site> SiteTable::Merged() const {
   const auto runs_with = [this](const Site& site) {
-    return run_counts_by_name_.at(NameIn(site, site.text));
+    return run_counts_by_name_.at(MakeSiteName(site, site.pattern));
   };
-  std::map<Name, StringSet> unique_names_of;  // by pattern
+  std::map<SiteName, StringSet> unique_names_of;  // by pattern
   for (const auto& [key, site] : sites_) {
     if (runs_with(site) > 1) continue;
-    for (std::string& pattern : WithOneWildcard(site.text))
-      unique_names_of[NameIn(site, std::move(pattern))].insert(site.text);
+    for (std::string& pattern : SingleWildcardVariants(site.pattern))
+      unique_names_of[MakeSiteName(site, std::move(pattern))].insert(
+          site.pattern);
   }
   // Runs with the same timing may repeat a name that comes from the clock.
   const auto candidates = [&](const Site& site) {
     constexpr std::size_t kUniqueNamesOfRandomPattern = 3;
     std::vector<std::string> patterns;
-    if (site.is_socket() || 2 * runs_with(site) > runs_) return patterns;
-    patterns = WithOneWildcard(site.text);
+    if (site.is_socket() || 2 * runs_with(site) > run_count_) return patterns;
+    patterns = SingleWildcardVariants(site.pattern);
     std::erase_if(patterns, [&](const std::string& pattern) {
       return runs_with(site) > 1 &&
-             unique_names_of[NameIn(site, pattern)].size() <
+             unique_names_of[MakeSiteName(site, pattern)].size() <
                  kUniqueNamesOfRandomPattern;
     });
     return patterns;
   };
   // The names that each pattern stands for. A name may be a pattern already,
   // because its random word had a digit.
-  std::map<Name, StringSet> names_of;
+  std::map<SiteName, StringSet> names_of;
   for (const auto& [key, site] : sites_) {
-    names_of[NameIn(site, site.text)].insert(site.text);
+    names_of[MakeSiteName(site, site.pattern)].insert(site.pattern);
     for (std::string& pattern : candidates(site))
-      names_of[NameIn(site, std::move(pattern))].insert(site.text);
+      names_of[MakeSiteName(site, std::move(pattern))].insert(site.pattern);
   }
   std::map<Key, Site> merged;
   for (const auto& [key, site] : sites_) {
     Site general = site;
     std::size_t most = 1;
     for (const std::string& pattern : candidates(site)) {
-      const std::size_t names = names_of.at(NameIn(site, pattern)).size();
+      const std::size_t names = names_of.at(MakeSiteName(site, pattern)).size();
       std::string text = site.is_message() ? LongestLiteral(pattern) : pattern;
       if (names <= most || text.empty()) continue;
       most = names;
-      general.text = std::move(text);
+      general.pattern = std::move(text);
     }
     Add(general, &merged);
   }

@@ -24,13 +24,13 @@ namespace wringer::sim::swarm {
 inline constexpr std::uint64_t kLastProbeOfFirstRound = 4;
 inline constexpr std::uint64_t kLastProbe = 8;
 
-inline bool IsProbe(std::uint64_t seed) {
+inline bool IsProbeSeed(std::uint64_t seed) {
   return seed >= 1 && seed <= kLastProbe;
 }
 
 // The run of `seed` targets the sites of the probes from 1 to this one.
 inline std::uint64_t LastProbeFor(std::uint64_t seed) {
-  if (!IsProbe(seed)) return kLastProbe;
+  if (!IsProbeSeed(seed)) return kLastProbe;
   return seed > kLastProbeOfFirstRound ? kLastProbeOfFirstRound : 0;
 }
 
@@ -41,13 +41,13 @@ struct Site {
   std::string service{};  // see ServiceNodes::name
   std::string call{};     // a syscall, or kLogCall
   // A pattern of files, a connection, or the constant part of a message.
-  std::string text{};
-  std::uint64_t visits = 0;           // of all nodes, during the load
-  std::uint64_t visits_at_start = 0;  // before the load; 0 for a message
+  std::string pattern{};
+  std::uint64_t visits = 0;              // of all nodes, during the load
+  std::uint64_t visits_before_load = 0;  // before the load; 0 for a message
   bool operator==(const Site&) const = default;
 
   bool is_message() const { return call == kLogCall; }
-  bool is_socket() const { return !is_message() && IsSocket(text); }
+  bool is_socket() const { return !is_message() && IsSocket(pattern); }
   bool is_file() const { return !is_message() && !is_socket(); }
   bool is_read() const { return call.find("read") != std::string::npos; }
 };
@@ -57,10 +57,10 @@ std::string NameOf(const Site& site);
 
 // Replaces each word that has a digit by *: "wal/0a7-1.log" gives
 // "wal/*-*.log".
-std::string PatternOf(Slice path);
+std::string PathPatternOf(Slice path);
 
 // A trigger for the next time that any node reaches the site.
-FaultTrigger TriggerAt(const Site& site);
+FaultTrigger TriggerAtSite(const Site& site);
 
 // The one node that can activate the trigger; kNoNode if there are several.
 inline NodeId WatchedNode(const FaultTrigger& trigger) {
@@ -71,7 +71,7 @@ inline NodeId WatchedNode(const FaultTrigger& trigger) {
 // others as `all` allows. A second kind of error could hide the first: if the
 // rename after a failed sync fails too, the corrupt file is never used.
 // REQUIRES: site.is_file().
-IoCalls CallsAt(const Site& site, const std::vector<Site>& all);
+IoCalls IoCallsToFailAt(const Site& site, const std::vector<Site>& all);
 
 // Combines the sites of several runs.
 class SiteTable {
@@ -79,7 +79,7 @@ class SiteTable {
   void AddRun(const std::vector<Site>& reached);
 
   // Sorted, and independent of the order of the runs. `visits` is their sum,
-  // and `visits_at_start` their maximum.
+  // and `visits_before_load` their maximum.
   //
   // Names that differ in one word, and that each occur in only one of the runs,
   // are random. They become one site: "tmp-onFymI" and "tmp-bxyZgv" give
@@ -90,14 +90,14 @@ class SiteTable {
  private:
   using Key = std::tuple<std::string, std::string, std::string>;
   // The service, whether it is a message, and the text.
-  using Name = std::tuple<std::string, bool, std::string>;
+  using SiteName = std::tuple<std::string, bool, std::string>;
 
   static void Add(const Site& site, std::map<Key, Site>* sites);
-  static Name NameIn(const Site& site, std::string text);
+  static SiteName MakeSiteName(const Site& site, std::string text);
 
-  std::uint64_t runs_ = 0;
+  std::uint64_t run_count_ = 0;
   std::map<Key, Site> sites_;  // by service, call and text
-  std::map<Name, std::uint64_t> run_counts_by_name_;
+  std::map<SiteName, std::uint64_t> run_counts_by_name_;
 };
 
 }  // namespace wringer::sim::swarm

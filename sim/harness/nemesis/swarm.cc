@@ -47,9 +47,9 @@ void DrawDisk(std::uint64_t seed, bool beyond, const NemesisFacts& facts,
   if (device == Device::kHdd7200 && !facts.has_guests)
     device = Device::kSataSsd;
   FileSystem file_system = draw.Of(kFileSystems);
-  if (beyond && draw.Percent(50)) {
-    file_system = draw.Percent(70) ? FileSystem::kPosixStrict
-                                   : FileSystem::kExt4Writeback;
+  if (beyond && draw.PercentChance(50)) {
+    file_system = draw.PercentChance(70) ? FileSystem::kPosixStrict
+                                         : FileSystem::kExt4Writeback;
   }
   disk->device = device;
   if (fixed.Has("disk.file_system")) return;
@@ -69,19 +69,20 @@ void EmphasizeOneOperation(swarm::Draw* draw, MixSpec* mix) {
       &mix->log,   &mix->queue,    &mix->mutex};
   std::erase_if(used, [](const std::uint32_t* weight) { return *weight == 0; });
   if (used.size() < 2) return;
-  *used[draw->Count(0, std::uint32_t(used.size() - 1))] =
+  *used[draw->CountBetween(0, std::uint32_t(used.size() - 1))] =
       std::uint32_t(std::min<std::uint64_t>(2 * mix->total(), kMaxWeight));
 }
 
 // A client has only one call in flight. So it takes many to raise the
 // concurrency in a burst, or to keep requests coming while some are blocked.
 // The total rate stays the same.
-void SplitClients(const NemesisFacts& facts, WorkloadSpec* workload) {
+void SpreadLoadOverMoreClients(const NemesisFacts& facts,
+                               WorkloadSpec* workload) {
   const std::uint32_t factor = facts.max_clients / workload->clients;
   if (factor < 2) return;
   workload->clients *= factor;
   // With a fixed pause, they would all call at the same moment.
-  NanosRange& think = workload->pace.think;
+  NanosRange& think = workload->pace.think_time;
   think = {0, (think.low + think.high) * factor};
 }
 
@@ -91,10 +92,10 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts,
   if (workload.clients == 0) return;
   swarm::Draw draw(seed, SwarmGroup::kWorkload);
   const Nanos length = s->run.length;
-  const bool may_change = facts.has_shared_load && length >= kSecond &&
+  const bool may_change = facts.follows_workload_mix && length >= kSecond &&
                           !fixed.Has("workload.changes");
   const bool bursts =
-      draw.Percent(35) && may_change && workload.changes.empty();
+      draw.PercentChance(35) && may_change && workload.changes.empty();
   if (bursts) {
     constexpr std::uint32_t kBursts = 3;
     const Nanos every = length / (kBursts + 1);
@@ -109,7 +110,7 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts,
   }
   // Without requests, background work catches up, and timers and leases expire.
   swarm::Draw lull(seed, SwarmGroup::kWorkload, 1);
-  if (lull.Percent(20) && may_change && workload.changes.empty()) {
+  if (lull.PercentChance(20) && may_change && workload.changes.empty()) {
     const Nanos every = length / lull.Between(2, 4);
     workload.changes = {{.at = every / 2,
                          .load = 0,
@@ -118,24 +119,26 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts,
   }
   swarm::Draw shape(seed, SwarmGroup::kWorkload, 2);
   // A few bytes never split a page, fill a log segment or span two sectors.
-  if (shape.Percent(40) && facts.max_value_size > 0 && !workload.max_value_size)
+  if (shape.PercentChance(40) && facts.max_value_size > 0 &&
+      !workload.max_value_size)
     workload.max_value_size =
         shape.PowerOfTwoMultiple(1024, facts.max_value_size);
   swarm::Draw mix(seed, SwarmGroup::kWorkload, 3);
-  if (mix.Percent(35) && facts.has_shared_load)
+  if (mix.PercentChance(35) && facts.follows_workload_mix)
     EmphasizeOneOperation(&mix, &workload.mix);
   if (fixed.Has("workload.clients")) return;
   swarm::Draw clients(seed, SwarmGroup::kWorkload, 4);
   // A slow node blocks its clients, so it takes many to keep requests coming.
   // They share the pace of one client, and cost little.
-  if (clients.Percent(70) && facts.max_pinned_per_node > 0 &&
+  if (clients.PercentChance(70) && facts.max_pinned_clients_per_node > 0 &&
       s->cluster.nodes > 1 && !workload.pinned_clients) {
-    workload.pinned_clients = facts.max_pinned_per_node * s->cluster.nodes;
+    workload.pinned_clients =
+        facts.max_pinned_clients_per_node * s->cluster.nodes;
     workload.clients += *workload.pinned_clients;
   }
-  if ((clients.Percent(25) || bursts) &&
+  if ((clients.PercentChance(25) || bursts) &&
       workload.pinned_clients.value_or(0) == 0 && !fixed.Has("workload.pace"))
-    SplitClients(facts, &workload);
+    SpreadLoadOverMoreClients(facts, &workload);
 }
 
 }  // namespace
@@ -144,11 +147,11 @@ Scenario DrawWorldSwarm(const FixedKeys& fixed, std::uint64_t seed,
                         bool beyond) {
   Scenario s = fixed.base();
   s.seed = seed;
-  s.run.length = swarm::DrawLength(seed, fixed);
+  s.run.length = swarm::DrawLoadLength(seed, fixed);
   s.faults = {};
-  s.network = DrawLinks({seed, Purpose("world-swarm.network")});
+  s.network = DrawLinks({seed, PurposeId("world-swarm.network")});
   s.network.links = fixed.base().network.links;
-  RandomStream random(seed, Purpose("world-swarm.clocks"));
+  RandomStream random(seed, PurposeId("world-swarm.clocks"));
   const Nanos offset = OneOf<Nanos>(&random, {0, 0, 50 * kMillisecond});
   s.clocks.offset = {-offset, offset};
   const NemesisFacts facts = SystemOf(s).NemesisFactsOf(s);

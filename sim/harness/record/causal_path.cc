@@ -10,7 +10,7 @@ namespace wringer::sim {
 namespace {
 
 // The message id in a trace detail: "m#812" for "m#812 to n2 97B".
-std::string MessageOf(Slice detail) {
+std::string MessageIdOf(Slice detail) {
   return std::string(detail.substr(0, detail.find(' ')));
 }
 
@@ -39,28 +39,28 @@ void CausalPath::Add(NodeId node, std::string what, std::string cause) {
                     .cause = std::move(cause)});
 }
 
-void CausalPath::AddLost(LostLink link, const std::string& message) {
-  const auto known = lost_.find(link);
-  if (known != lost_.end()) {
+void CausalPath::AddLostMessage(LostLink link, const std::string& message) {
+  const auto known = step_by_lost_link_.find(link);
+  if (known != step_by_lost_link_.end()) {
     PathStep& step = steps_[known->second];
-    ++step.more;
-    step.last = world_->scenario_now();
+    ++step.further_losses;
+    step.last_loss_at = world_->scenario_now();
     return;
   }
   const auto& [call, from, to, reason] = link;
   const std::size_t place = steps_.size();
   Add(to, absl::StrCat("never receives ", message, " from ", from), reason);
-  if (steps_.size() > place) lost_.emplace(std::move(link), place);
+  if (steps_.size() > place) step_by_lost_link_.emplace(std::move(link), place);
 }
 
-const PathCall* CausalPath::CallBetween(NodeId a, NodeId b) const {
+const PathClientCall* CausalPath::CallBetween(NodeId a, NodeId b) const {
   const Nanos now = world_->scenario_now();
-  for (const PathCall& call : question_.calls) {
+  for (const PathClientCall& call : query_.calls) {
     if (now < call.from || now > call.to) continue;
     const NodeId client(kClientNodeBase + call.client);
     if (a == client || b == client) return &call;
     const bool coordinates = call.node == a || call.node == b;
-    if (!question_.has_log && call.node != kNoNode && coordinates &&
+    if (!query_.has_log && call.node != kNoNode && coordinates &&
         !IsClient(a) && !IsClient(b)) {
       return &call;
     }
@@ -70,41 +70,43 @@ const PathCall* CausalPath::CallBetween(NodeId a, NodeId b) const {
 
 void CausalPath::OnTrace(const TraceLine& line) {
   if (line.component != env::Component::kNetwork) return;
-  if (line.word == "conn.reset") {
-    received_ = absl::StrCat("a connection reset by ", SenderOf(line.detail));
+  if (line.event_name == "conn.reset") {
+    received_message_id_ =
+        absl::StrCat("a connection reset by ", SenderOf(line.detail));
     return;
   }
-  const std::string id = MessageOf(line.detail);
-  if (line.word == "msg.send") {
-    sent_[id] = {.from = line.node, .sent = line.at};
+  const std::string id = MessageIdOf(line.detail);
+  if (line.event_name == "msg.send") {
+    sent_messages_[id] = {.from = line.node, .sent_at = line.at};
     return;
   }
-  const auto it = sent_.find(id);
+  const auto it = sent_messages_.find(id);
   const std::string from = SenderOf(line.detail);
-  const Message message = it != sent_.end() ? it->second : Message{};
-  const std::string when =
-      it != sent_.end()
-          ? absl::StrCat("sent by ", from, " at ", TimeText(message.sent), " s")
-          : absl::StrCat("sent by ", from);
-  if (it != sent_.end()) sent_.erase(it);
-  if (line.word == "msg.recv") received_ = absl::StrCat(when, " (", id, ")");
-  const PathCall* call = CallBetween(message.from, line.node);
+  const Message message = it != sent_messages_.end() ? it->second : Message{};
+  const std::string when = it != sent_messages_.end()
+                               ? absl::StrCat("sent by ", from, " at ",
+                                              TimeText(message.sent_at), " s")
+                               : absl::StrCat("sent by ", from);
+  if (it != sent_messages_.end()) sent_messages_.erase(it);
+  if (line.event_name == "msg.recv")
+    received_message_id_ = absl::StrCat(when, " (", id, ")");
+  const PathClientCall* call = CallBetween(message.from, line.node);
   if (call == nullptr) return;
-  if (line.word == "msg.recv") {
+  if (line.event_name == "msg.recv") {
     Add(line.node, absl::StrCat("receives ", id, " from ", from), when);
-  } else if (line.word == "msg.lost") {
+  } else if (line.event_name == "msg.lost") {
     // "m#812 from n1: cut"
     const std::size_t colon = line.detail.find(": ");
     const Slice reason =
         colon == Slice::npos ? line.detail : line.detail.substr(colon + 2);
-    AddLost({call, from, line.node, std::string(reason)}, id);
+    AddLostMessage({call, from, line.node, std::string(reason)}, id);
   }
 }
 
 std::string CausalPath::CauseOf(const EventRecord& event) const {
   switch (event.kind) {
     case EventKind::kDelivery:
-      return received_;
+      return received_message_id_;
     case EventKind::kDisk:
       return "a disk operation completed";
     case EventKind::kFault:

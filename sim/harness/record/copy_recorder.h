@@ -15,13 +15,14 @@
 namespace wringer::sim {
 
 // This class sees nothing inside the nodes; a system may derive one that does.
-class CopyRecorder : public RunObserver {
+class WriteCopyRecorder : public RunObserver {
  public:
   static constexpr std::size_t kMaxBackgroundTasks = 4'000;
 
-  // The log entry of the write that the story with the index `story` explains.
+  // The log entry of the write that the story with the index `story_index`
+  // explains.
   struct Entry {
-    std::size_t story = 0;
+    std::size_t story_index = 0;
     GroupId group;
     LogPosition position;
   };

@@ -15,27 +15,27 @@
 
 namespace wringer::sim {
 
-class Recorders {
+class RecorderFactory {
  public:
-  virtual ~Recorders() = default;
+  virtual ~RecorderFactory() = default;
 
   virtual std::unique_ptr<SceneRecorder> NewSceneRecorder(
       const Scenario&, const SceneRecorder::Options& options) const {
     return std::make_unique<SceneRecorder>(options);
   }
   virtual std::unique_ptr<CausalPath> NewCausalPath(
-      const PathQuestion& question) const {
+      const CausalPathQuery& question) const {
     return std::make_unique<CausalPath>(question);
   }
   virtual std::unique_ptr<StoryRecorder> NewStoryRecorder(
-      const Scenario&, const StoryQuestion&) const {
+      const Scenario&, const StoryQuery&) const {
     return std::make_unique<StoryRecorder>();
   }
   // Tracks the copies of these log entries on these nodes.
-  virtual std::unique_ptr<CopyRecorder> NewCopyRecorder(
-      const std::vector<CopyRecorder::Entry>&,
+  virtual std::unique_ptr<WriteCopyRecorder> NewWriteCopyRecorder(
+      const std::vector<WriteCopyRecorder::Entry>&,
       const std::vector<NodeId>&) const {
-    return std::make_unique<CopyRecorder>();
+    return std::make_unique<WriteCopyRecorder>();
   }
 };
 

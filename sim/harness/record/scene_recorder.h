@@ -25,13 +25,13 @@ class SceneRecorder : public RunObserver {
     Nanos from = std::numeric_limits<Nanos>::min();
     Nanos to = std::numeric_limits<Nanos>::max();
     std::size_t max_messages = 20'000;
-    bool files = false;  // records Scene::files, which takes time
+    bool records_files = false;  // records Scene::files, which takes time
   };
 
   explicit SceneRecorder(const Options& options) : options_(options) {}
 
   // Call it after the run. `load_began`: RunResult::load_began.
-  reports::Scene Take(Nanos load_began);
+  reports::Scene TakeScene(Nanos load_began);
 
   void Attach(const World* world, const NodeAccess& access) override;
   void AfterEvent(const EventRecord& event) override;
@@ -43,44 +43,47 @@ class SceneRecorder : public RunObserver {
 
  protected:
   // Says what kind of message it is. Called for each message of the run.
-  virtual void Decode(const MessageSent&, reports::SceneMessage*) {}
-  void Add(NodeId node, reports::SceneEvent::Kind kind, std::uint64_t a,
-           std::uint64_t b = 0);
+  virtual void DecodeMessage(const MessageSent&, reports::SceneMessage*) {}
+  void AddEvent(NodeId node, reports::SceneEvent::Kind kind, std::uint64_t a,
+                std::uint64_t b = 0);
 
   const World* world_ = nullptr;  // valid only during the run
   reports::Scene scene_;
 
  private:
-  struct File {
+  struct SceneFileSize {
     std::int64_t bytes = 0;
-    std::int64_t on_disk = 0;
-    bool operator==(const File&) const = default;
+    std::int64_t bytes_on_disk = 0;
+    bool operator==(const SceneFileSize&) const = default;
   };
-  struct Files {
-    std::uint64_t change = 0;  // SimDisk::change_count() when last read
-    std::map<std::string, File> by_path;
+  struct NodeFileSizes {
+    // SimDisk::change_count() when last read.
+    std::uint64_t disk_change_count = 0;
+    std::map<std::string, SceneFileSize> by_path;
   };
 
   // The state of a node at the beginning of the scene.
   struct InitialNodeState {
-    std::vector<reports::SceneEvent> last;        // last event of each kind
-    std::map<std::uint64_t, std::uint64_t> log;   // the last entries
-    std::map<std::uint64_t, std::uint64_t> held;  // key number -> write's tag
+    // Last event of each kind.
+    std::vector<reports::SceneEvent> last_event_of_each_kind;
+    std::map<std::uint64_t, std::uint64_t> log_tail;  // the last entries
+    // Key number -> write's tag.
+    std::map<std::uint64_t, std::uint64_t> write_tag_by_key;
   };
 
   std::int32_t PartyIndexOf(NodeId party);
-  void Remember(const reports::SceneEvent& event,
-                InitialNodeState* before) const;
-  void Begin();
+  void UpdateInitialState(const reports::SceneEvent& event,
+                          InitialNodeState* before) const;
+  void BeginScene();
   void EndMessage(std::uint64_t id, bool lost);
   void RecordFileChanges(NodeId node);
 
   const Options options_;
   NodeAccess access_;
   std::map<NodeId, std::int32_t> party_indexes_;
-  std::map<NodeId, Files> files_;
-  std::map<NodeId, InitialNodeState> before_;
-  absl::flat_hash_map<std::uint64_t, std::size_t> in_flight_;  // by id
+  std::map<NodeId, NodeFileSizes> files_;
+  std::map<NodeId, InitialNodeState> initial_states_;
+  absl::flat_hash_map<std::uint64_t, std::size_t> in_flight_messages_;  // by id
 };
 
 }  // namespace wringer::sim

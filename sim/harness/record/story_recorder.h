@@ -16,7 +16,7 @@
 namespace wringer::sim {
 
 // What the story is about. Times count from the start of the load.
-struct StoryQuestion {
+struct StoryQuery {
   Nanos load_began = 0;  // since the boot
   Nanos from = 0;
   Nanos first_violation_at = 0;  // the first step that breaks a rule
@@ -27,16 +27,19 @@ struct StoryQuestion {
   std::string key{};
   // The writes and transactions of the story, by tag.
   std::vector<reports::Tag> writes{};
-  // Set if a read returned `older`, although `newer` was written after it.
-  reports::Tag older = 0;
-  reports::Tag newer = 0;
+  // Set if a read returned `stale_write`, although `missed_write` was written
+  // after it.
+  reports::Tag stale_write = 0;
+  reports::Tag missed_write = 0;
   std::vector<std::uint64_t> transactions{};  // attempts that oracles name
-  Nanos incomplete_move = -1;  // when a shard arrived incomplete; -1: never
-  bool about_copies = false;   // the wrong step miscounts the copies of `entry`
-  bool about_state = false;    // the data of a replica is wrong
-  bool about_shard_move = false;  // a shard move does not end
-  bool about_applying = false;    // the wrong step applies `entry`
-  bool waiting = false;  // the violation is that something did not happen
+  Nanos incomplete_move_at = -1;  // when a shard arrived incomplete; -1: never
+  // The wrong step miscounts the copies of `entry`.
+  bool about_copy_count = false;
+  bool about_replica_state = false;  // the data of a replica is wrong
+  bool about_shard_move = false;     // a shard move does not end
+  bool about_applying = false;       // the wrong step applies `entry`
+  // The violation is that something did not happen.
+  bool about_missing_progress = false;
 };
 
 struct NodeStep {
@@ -50,11 +53,11 @@ struct NodeNarrative {
   // What happened to the entry, the key or the transactions of the question.
   std::vector<NodeStep> steps{};
   // Rare events before the first wrong step. They need not be causes.
-  std::vector<NodeStep> context{};
+  std::vector<NodeStep> background_events{};
   // The votes for the last leader before the first wrong step.
   std::vector<NodeStep> votes{};
   std::vector<reports::ReportObservation> observations{};
-  std::string why{};  // set if `steps` explain the violation
+  std::string explanation{};  // set if `steps` explain the violation
 };
 
 // This class sees nothing inside the nodes; a system may derive one that does.

@@ -28,12 +28,12 @@ bool NamesAClient(const Scenario& s) {
 }  // namespace
 
 FixedKeys::FixedKeys(const Scenario* base, bool is_valid)
-    : base_(*base), is_valid_(is_valid) {
-  Collect(SystemOf(base_).table(), base, {});
+    : base_(*base), base_is_valid_(is_valid) {
+  CollectKeys(SystemOf(base_).table(), base, {});
 }
 
-void FixedKeys::Collect(const settings::Table& table, const void* object,
-                        const Key& at) {
+void FixedKeys::CollectKeys(const settings::Table& table, const void* object,
+                            const Key& at) {
   for (const Field& field : table.fields) {
     Key key = at;
     absl::StrAppend(&key.path, at.path.empty() ? "" : ".", field.key);
@@ -45,7 +45,7 @@ void FixedKeys::Collect(const settings::Table& table, const void* object,
     if (field.form != Field::Form::kTable) {
       if (field.assign != nullptr && IsFixed(key.path)) keys_.push_back(key);
     } else if (const void* inner = field.find(object)) {
-      Collect(field.table(), inner, key);
+      CollectKeys(field.table(), inner, key);
     }
   }
 }
@@ -65,7 +65,7 @@ bool FixedKeys::IsImplied(Slice path) const {
 bool FixedKeys::IsFixed(const std::string& path) const {
   const ScenarioSource& source = base_.source;
   const System& system = SystemOf(base_);
-  if (source.IsSetting(path) || IsImplied(path)) return true;
+  if (source.IsSetOnCommandLine(path) || IsImplied(path)) return true;
   // The innermost table counts: "workload" does not release "workload.levels".
   Slice table;
   for (const Slice name : system.FuzzableKeys()) {
@@ -76,7 +76,7 @@ bool FixedKeys::IsFixed(const std::string& path) const {
   if (base_.fuzz && absl::c_linear_search(base_.fuzz->vary, table))
     return false;
   return source.has_file() &&
-         (source.IsWritten(path) || !system.IsEnvironment(path));
+         (source.IsWritten(path) || !system.IsEnvironmentSetting(path));
 }
 
 bool FixedKeys::Has(Slice path) const {
@@ -90,26 +90,26 @@ std::vector<std::string> FixedKeys::Restore(Scenario* scenario) const {
     void* to = scenario;
     for (std::size_t i = 0; i + 1 < key.fields.size(); ++i) {
       from = key.fields[i]->find(from);
-      to = key.fields[i]->enter(to);
+      to = key.fields[i]->find_or_create(to);
     }
     if (key.fields.back()->assign(from, to)) changed.push_back(key.path);
   }
   return changed;
 }
 
-std::string FixedKeys::Fit(absl::FunctionRef<void(Scenario*)> fit,
-                           Scenario* scenario) const {
+std::string FixedKeys::AdjustUnfixedKeys(absl::FunctionRef<void(Scenario*)> fit,
+                                         Scenario* scenario) const {
   fit(scenario);
   const std::vector<std::string> changed = Restore(scenario);
   std::vector<std::string> own_choices;
-  if (is_valid_ && !changed.empty()) {
+  if (base_is_valid_ && !changed.empty()) {
     Scenario fitted = base_;
     fit(&fitted);
     own_choices = Restore(&fitted);
   }
   for (const std::string& path : changed) {
     if (!absl::c_linear_search(own_choices, path) &&
-        !SystemOf(base_).IsUnused(*scenario, path)) {
+        !SystemOf(base_).IsUnusedSetting(*scenario, path)) {
       return path;
     }
   }

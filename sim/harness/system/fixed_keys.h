@@ -1,8 +1,8 @@
 // The settings that a generated run must take from the user's scenario.
 //
 // With a file, these are all settings except the unwritten keys of the
-// environment (System::IsEnvironment), and except the tables in fuzz.vary.
-// Without a file, and in those tables, they are the keys of --set.
+// environment (System::IsEnvironmentSetting), and except the tables in
+// fuzz.vary. Without a file, and in those tables, they are the keys of --set.
 #ifndef WR_SIM_HARNESS_SYSTEM_FIXED_KEYS_H_
 #define WR_SIM_HARNESS_SYSTEM_FIXED_KEYS_H_
 
@@ -35,8 +35,8 @@ class FixedKeys {
   // keys. Returns a fixed key that does not fit the drawn values, or "". A
   // change that `fit` would also make to the base is the user's own choice, and
   // no conflict.
-  std::string Fit(absl::FunctionRef<void(Scenario*)> fit,
-                  Scenario* scenario) const;
+  std::string AdjustUnfixedKeys(absl::FunctionRef<void(Scenario*)> fit,
+                                Scenario* scenario) const;
 
  private:
   struct Key {
@@ -44,12 +44,13 @@ class FixedKeys {
     std::vector<const settings::Field*> fields;  // from the top table
   };
 
-  void Collect(const settings::Table& table, const void* object, const Key& at);
+  void CollectKeys(const settings::Table& table, const void* object,
+                   const Key& at);
   bool IsFixed(const std::string& path) const;
   bool IsImplied(Slice path) const;
 
   const Scenario& base_;
-  const bool is_valid_;
+  const bool base_is_valid_;
   std::vector<Key> keys_;
 };
 

@@ -22,8 +22,8 @@ inline constexpr char kPayloadTraceEvent[] = "msg.data";
 // A syscall that changes a file (env::Component::kDisk): "fsync wal/1.log". A
 // completed rename gets a second line: "rename to wal/2.log".
 inline constexpr char kFileSyscallTraceEvent[] = "disk.call";
-inline constexpr char kTruncateSuffix[] =
-    " with O_TRUNC";  // may end such a line
+// May end such a line.
+inline constexpr char kTruncateSuffix[] = " with O_TRUNC";
 // A syscall that the disk has failed (env::Component::kDisk): "fsync wal/1.log
 // failed with EIO".
 inline constexpr char kFileErrorTraceEvent[] = "disk.error";
@@ -57,8 +57,8 @@ struct StoppedNode {
 };
 
 struct StoppedRun {
-  std::string moment{};  // "at 1.2 s (event 4711)"
-  std::string halt{};    // Halt::Text(), if that has stopped the run
+  std::string time_description{};  // "at 1.2 s (event 4711)"
+  std::string halt_description{};  // Halt::Text(), if that has stopped the run
   // The chosen nodes that are up; if there is none, the first that is down.
   std::vector<StoppedNode> nodes{};
 };
@@ -76,7 +76,7 @@ struct DebugOptions {
   std::uint64_t stop_event = 0;  // 0: none
   bool stops_at_halt = false;    // also stop when a server crashes or exits
   // If positive, halts before this time of the load do not count.
-  Nanos first_halt = 0;
+  Nanos ignore_halts_before = 0;
   std::string dump_directory{};  // for the files of StoppedRun
 };
 
@@ -84,8 +84,9 @@ struct DebugOptions {
 struct PackageCoverage {
   std::string program{};  // the path of the executable
   std::string package{};  // empty for functions without one
-  std::uint32_t functions = 0;
-  std::vector<std::uint32_t> reached{};  // numbers below `functions`
+  std::uint32_t function_count = 0;
+  // Numbers below `function_count`.
+  std::vector<std::uint32_t> reached_functions{};
 };
 
 class HostSystem {
@@ -96,7 +97,8 @@ class HostSystem {
   virtual SyscallComparison CompareSyscalls(const RunResult& first,
                                             const RunResult& second) const = 0;
 
-  virtual void Debug(DebugOptions debug, RunOptions* options) const = 0;
+  virtual void EnableDebugging(DebugOptions debug,
+                               RunOptions* options) const = 0;
 
   // Makes a run note in `memory` which functions its servers reach. Its digest
   // stays the same. Runs should share one `memory`, which starts empty, because

@@ -17,11 +17,11 @@ struct ServiceNodes {
 };
 
 struct NemesisFacts {
-  bool has_leader = false;       // faults can aim at "leader"
-  bool leader_changes = false;   // another node takes over after a fault
-  bool several_groups = false;   // each with its own leader
-  bool has_guests = false;       // see FaultKindInfo::needs_guests
-  bool has_connections = false;  // TCP connections, which can be reset
+  bool has_leader = false;           // faults can aim at "leader"
+  bool has_failover = false;         // another node takes over after a fault
+  bool has_multiple_groups = false;  // each with its own leader
+  bool has_guests = false;           // see FaultKindInfo::needs_guests
+  bool has_connections = false;      // TCP connections, which can be reset
   std::vector<ServiceNodes> services{};  // see System::ServicesOf
   // A node survives a failed disk call, or stops in an orderly way. If false,
   // only `--beyond` draws such faults.
@@ -30,13 +30,13 @@ struct NemesisFacts {
   bool tolerates_bad_hardware = false;
   bool tolerates_one_way_links = false;
   // Well beyond the time that the system may take to recover from a fault.
-  Nanos long_fault = 0;
+  Nanos long_fault_duration = 0;
   // The clients follow workload.mix and workload.changes.
-  bool has_shared_load = false;
+  bool follows_workload_mix = false;
   // The system is known to accept values of this size; 0: of a few bytes.
   std::uint64_t max_value_size = 0;
   // The swarm may add up to this many pinned clients for each node.
-  std::uint32_t max_pinned_per_node = 0;
+  std::uint32_t max_pinned_clients_per_node = 0;
   // Otherwise it may divide the load among up to this many clients.
   std::uint32_t max_clients = 0;
 };

@@ -27,20 +27,21 @@ class Deployment;  // sim/harness/deployment.h
 struct Testbed;
 struct RunOptions;  // sim/harness/run.h
 struct RunResult;
-class Explainer;  // sim/explain/explainer.h
-class Inspector;  // sim/verdict/inspector.h
-class Recorders;  // sim/harness/record/recorders.h
+class Explainer;        // sim/explain/explainer.h
+class Inspector;        // sim/verdict/inspector.h
+class RecorderFactory;  // sim/harness/record/recorders.h
 namespace swarm {
 struct Site;  // sim/harness/nemesis/sites.h
 }
 
 // The user's options for the swarm.
 struct GenerationOptions {
-  bool beyond = false;    // also more faults than the system must survive
+  // Also more faults than the system must survive.
+  bool beyond_tolerance = false;
   std::string feature{};  // one of System::features(); empty: any
   // If false, makes no probe run that depends on the seed. Only the triggers of
   // some faults then differ.
-  bool probes = true;
+  bool makes_probe_runs = true;
   // For a black box: what the probes before this seed have reached. Null: no
   // fault waits for a site.
   const std::vector<swarm::Site>* sites = nullptr;
@@ -50,13 +51,13 @@ struct GenerationOptions {
 struct GeneratedScenario {
   Scenario scenario;  // with the generated faults only
   // A fixed key that does not fit the drawn values; empty if there is none.
-  std::string conflict{};
+  std::string conflicting_key{};
 };
 
 // A change of a scenario, as values of --set.
 struct SettingsChange {
   std::vector<std::string> settings;
-  std::string text;
+  std::string description;
 };
 
 class System : public SystemSchema {
@@ -87,7 +88,7 @@ class System : public SystemSchema {
   }
 
   // ---- its reports ----
-  virtual const Recorders& recorders() const = 0;
+  virtual const RecorderFactory& recorders() const = 0;
   // Null for a black box.
   virtual const Explainer* explainer() const { return nullptr; }
   // Lines for the end of a verdict: a name and a text each.
@@ -116,7 +117,7 @@ class System : public SystemSchema {
   }
   // True if the setting describes the world around the system or its load, and
   // not its design.
-  virtual bool IsEnvironment(Slice /*path*/) const { return true; }
+  virtual bool IsEnvironmentSetting(Slice /*path*/) const { return true; }
   // Draws the settings that are not `fixed`, and faults to add to the written
   // ones. A pure function. See GenerateRun (sim/campaign/sweep), which calls
   // it.
@@ -128,7 +129,9 @@ class System : public SystemSchema {
   virtual void RetargetFaults(std::size_t /*first*/, Scenario*) const {}
   virtual std::vector<std::string> features() const { return {}; }
   // False if no run of the scenario can reach this mark (coverage probe).
-  virtual bool CanReach(const Scenario&, Slice /*mark*/) const { return false; }
+  virtual bool CanReachMark(const Scenario&, Slice /*mark*/) const {
+    return false;
+  }
 
   // ---- for the shrinker ----
   // The operations of a run as workload.script; empty if it takes no scripts.
@@ -137,12 +140,14 @@ class System : public SystemSchema {
     return {};
   }
   // True if the setting at this path cannot change a run of the scenario.
-  virtual bool IsUnused(const Scenario&, Slice /*path*/) const { return false; }
+  virtual bool IsUnusedSetting(const Scenario&, Slice /*path*/) const {
+    return false;
+  }
   // Adapts the system's tables after `node` has left cluster.nodes, and the
   // later nodes have moved up. Returns false if the node is needed.
   virtual bool RemoveNode(NodeId /*node*/, Scenario*) const { return true; }
   // Other parts that should make no difference to a bug: storage engines.
-  virtual std::vector<std::pair<std::string, Scenario>> Variants(
+  virtual std::vector<std::pair<std::string, Scenario>> EquivalentVariants(
       const Scenario&) const {
     return {};
   }

@@ -41,7 +41,7 @@ OpIndex CallRecorder::Begin(NodeId client, OpKind kind, Slice key,
   if (kind == OpKind::kGet) {
     op.read_requested = op.read_delivered = reports::ReadLevel::kStrong;
   } else if (kind == OpKind::kDelete) {
-    deletes_[op.key].push_back(op.op_id);
+    delete_tags_by_key_[op.key].push_back(op.op_id);
   } else {
     op.written_digest = Hash64(ValueWithTag(op.op_id));
     op.expected_tag = TagOf(expected);
@@ -58,7 +58,7 @@ std::string CallRecorder::ValueOf(OpIndex op) const {
 std::string CallRecorder::ValueWithTag(reports::Tag tag) const {
   std::string value = absl::StrCat("v", tag);
   if (max_value_size_ <= value.size()) return value;
-  RandomStream random(world_->seed(), Purpose("workload.values"), tag);
+  RandomStream random(world_->seed(), PurposeId("workload.values"), tag);
   const int bits = 64 - std::countl_zero(max_value_size_);
   const std::int64_t shift =
       random.Below(2) == 0 ? 0 : random.Between(0, bits - 1);
@@ -68,28 +68,28 @@ std::string CallRecorder::ValueWithTag(reports::Tag tag) const {
   return value;
 }
 
-void CallRecorder::Written(OpIndex op, NodeId server) {
+void CallRecorder::EndWrite(OpIndex op, NodeId server) {
   history_->op(op).cas_succeeded = history_->op(op).kind == OpKind::kCas;
   End(op, server, Outcome::kOk);
   on_write_acked_(server);
 }
 
-void CallRecorder::Read(OpIndex index, NodeId server, Slice value) {
+void CallRecorder::EndRead(OpIndex index, NodeId server, Slice value) {
   reports::Operation& op = history_->op(index);
   op.found = !value.empty();
-  const std::vector<reports::Tag>& deletes = deletes_[op.key];
+  const std::vector<reports::Tag>& deletes = delete_tags_by_key_[op.key];
   op.observed_tag =
       !op.found && !deletes.empty() ? deletes.back() : TagOf(value);
   op.observed_digest = op.found ? Hash64(value) : 0;
   End(index, server, Outcome::kOk);
 }
 
-void CallRecorder::Failed(OpIndex op, NodeId server, Slice error) {
+void CallRecorder::EndAsFailed(OpIndex op, NodeId server, Slice error) {
   history_->op(op).error = history_->InternName(error);
   End(op, server, Outcome::kFail);
 }
 
-void CallRecorder::Abandoned(OpIndex op, Slice error) {
+void CallRecorder::EndAsAbandoned(OpIndex op, Slice error) {
   if (!error.empty()) history_->op(op).error = history_->InternName(error);
   End(op, kNoNode, Outcome::kUnknown);
 }
@@ -100,7 +100,7 @@ void CallRecorder::End(OpIndex op, NodeId server, Outcome outcome) {
   }
   const reports::Operation& call = history_->op(op);
   if (call.kind == OpKind::kDelete && outcome == Outcome::kFail) {
-    std::erase(deletes_[call.key], call.op_id);
+    std::erase(delete_tags_by_key_[call.key], call.op_id);
   }
   history_->Complete(op, outcome, Now());
 }

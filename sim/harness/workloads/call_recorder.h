@@ -32,15 +32,15 @@ class CallRecorder {
   std::string ValueOf(reports::OpIndex op) const;
 
   // Exactly one of these ends an operation. `server` may be kNoNode.
-  void Written(reports::OpIndex op, NodeId server);
+  void EndWrite(reports::OpIndex op, NodeId server);
   // For a get, or for a compare-and-set that found another value. A missing
   // value counts as the result of the key's latest delete. REQUIRES: a key that
   // is deleted never has two operations in flight.
-  void Read(reports::OpIndex op, NodeId server, Slice value);
+  void EndRead(reports::OpIndex op, NodeId server, Slice value);
   // The operation certainly has no effect.
-  void Failed(reports::OpIndex op, NodeId server, Slice error);
+  void EndAsFailed(reports::OpIndex op, NodeId server, Slice error);
   // The client gave up. The operation may still take effect.
-  void Abandoned(reports::OpIndex op, Slice error = {});
+  void EndAsAbandoned(reports::OpIndex op, Slice error = {});
 
   // Call it after Begin if the get may return an old value.
   void NoteLocalRead(reports::OpIndex op);
@@ -89,7 +89,7 @@ class CallRecorder {
   std::function<void(NodeId)> on_write_acked_;
   // Those that have not failed, in the order of their calls. A delete that has
   // not returned may have taken effect, too.
-  std::map<reports::KeyId, std::vector<reports::Tag>> deletes_;
+  std::map<reports::KeyId, std::vector<reports::Tag>> delete_tags_by_key_;
   std::uint64_t last_seq_ = 0;
 };
 

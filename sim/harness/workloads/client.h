@@ -18,7 +18,7 @@ namespace wringer::sim {
 
 // A request after the load. The workload repeats it until it succeeds.
 struct FinalRequest {
-  Request request = Request::kGet;
+  RequestKind request = RequestKind::kGet;
   std::string key;
   std::function<absl::Status()> send;  // valid while its Client exists
 };
@@ -38,7 +38,7 @@ class Client {
 
   // Makes one request of WorkloadPlan::pings, to see whether the system
   // serves. It must not overwrite any data of the load.
-  virtual absl::Status Ping(Request request) = 0;
+  virtual absl::Status Ping(RequestKind request) = 0;
   // Writes of each kind to new keys, for a client that knows only `node`. The
   // final reads must find their effects. Empty if Ping already writes such
   // keys.
@@ -46,7 +46,8 @@ class Client {
     return {};
   }
   // Repeats one of those or of FinalReads, to measure how often it fails.
-  virtual absl::Status Repeat(Request request, const std::string& key) = 0;
+  virtual absl::Status RepeatRequest(RequestKind request,
+                                     const std::string& key) = 0;
 
   // Requests that read all data. They may add the values of registers to
   // `values`, which must outlive them.
@@ -57,7 +58,7 @@ class Client {
 
   // Requests that show whether the system still works as a whole. They may come
   // after the final reads, and before or instead of FinalWrites.
-  virtual std::vector<FinalRequest> ServiceCheck(
+  virtual std::vector<FinalRequest> ServiceCheckRequests(
       StringMap<std::string>* /*values*/) {
     return FinalWrites();
   }
@@ -80,10 +81,10 @@ enum class NodeRequirement : std::uint8_t {
 struct WorkloadPlan {
   std::vector<MixEntry> mix;
   // The arguments of Client::Ping; the last one shows that the system is up.
-  std::vector<Request> pings;
+  std::vector<RequestKind> pings;
   // If set, operations are due at this mean interval, or as workload.script
   // says (open_loop.h). Otherwise each client pauses as workload.pace says.
-  std::optional<Nanos> gap{};
+  std::optional<Nanos> open_loop_interval{};
   Nanos idle_time = 0;  // before the final reads
   // The reads of the load must never be stale. The final reads then need no
   // idle time to be right.
@@ -92,8 +93,8 @@ struct WorkloadPlan {
   // fixed number of times.
   std::optional<Nanos> retry_time{};
   // Up to this many clients may share the final requests, on the machines from
-  // ClientProcesses::FinalMachine on. Each must list the same requests.
-  std::uint32_t final_clients = 1;
+  // ClientProcesses::FinalClientMachine on. Each must list the same requests.
+  std::uint32_t max_final_clients = 1;
 };
 
 // Starts and stops the client processes of a run. Nothing here yields.
@@ -104,7 +105,7 @@ class ClientProcesses {
     NodeId machine;
     NodeId id;                    // in the history; new for each final client
     std::vector<NodeId> servers;  // the only nodes that it knows
-    Generator* generator = nullptr;
+    OperationGenerator* generator = nullptr;
     RandomStream* random = nullptr;
   };
 
@@ -113,7 +114,9 @@ class ClientProcesses {
   // False if the client code cannot be told which nodes to use.
   virtual bool CanPinClients() const { return true; }
   // The machine of the clients that come before and after the load.
-  virtual NodeId FinalMachine() const { return NodeId(kClientNodeBase + 1); }
+  virtual NodeId FinalClientMachine() const {
+    return NodeId(kClientNodeBase + 1);
+  }
   // Called after the load.
   virtual NodeRequirement RequirementOfEachNode() const {
     return NodeRequirement::kServeAsBeforeLoad;

@@ -13,14 +13,14 @@
 namespace wringer::sim {
 namespace {
 
-constexpr Nanos kStartLimit = 60 * kSecond;
+constexpr Nanos kStartTimeout = 60 * kSecond;
 // How long a fresh client may block beyond its timeout.
 constexpr Nanos kHangLimit = 60 * kSecond;
 // For a node that is not known to serve, and may be a follower that refuses.
 constexpr RetryLimit kFewAttempts{3};
 constexpr RetryLimit kManyAttempts{20};
-// For NodeSample::counted.
-constexpr RetryLimit kCountedAttempts{10, 30 * kSecond};
+// For NodeSample::is_single_call_probe.
+constexpr RetryLimit kServingCountRetryLimit{10, 30 * kSecond};
 // A quick sample only raises a suspicion. A long one is spread over 10 s, so
 // that periodic stalls which a system always has are seen in the control run
 // too.
@@ -39,7 +39,7 @@ NodeId ServerOf(const Client& client, NodeId asked) {
 }
 
 // `values` must outlive the result.
-RequestList ReadsInto(StringMap<std::string>* values) {
+RequestList FinalReadsInto(StringMap<std::string>* values) {
   return [values](Client* client) { return client->FinalReads(values); };
 }
 
@@ -64,56 +64,58 @@ RequestList WithServerTracking(RequestList list, NodeId asked,
 ClientWorkload::ClientWorkload(Testbed* testbed, const CallRecorder* calls,
                                ClientProcesses* clients, WorkloadPlan plan)
     : testbed_(*testbed),
-      calls_(*calls),
+      call_recorder_(*calls),
       clients_(*clients),
       plan_(std::move(plan)),
       facts_(testbed->result.liveness),
       generator_(plan_.mix, testbed->scenario.workload.keys.count) {
   for (std::uint32_t i = 1; i <= testbed->scenario.workload.clients; ++i) {
-    ids_.push_back(NodeId(kClientNodeBase + i));
+    load_client_ids_.push_back(NodeId(kClientNodeBase + i));
   }
-  if (plan_.gap) {
+  if (plan_.open_loop_interval) {
     open_loop_.emplace(&testbed->world, &testbed->scenario, &generator_,
-                       *plan_.gap);
+                       *plan_.open_loop_interval);
   }
 }
 
 CallsView ClientWorkload::Calls() const {
-  return {calls_.history(), nullptr,
+  return {call_recorder_.history(), nullptr,
           testbed_.scenario.workload.unpinned_clients()};
 }
 
 void ClientWorkload::Spawn(NodeId machine, std::vector<NodeId> servers,
                            NodeId id, std::function<void(Client*)> body) {
-  const RandomStream random(testbed_.world.seed(), Purpose("programs.client"),
+  const RandomStream random(testbed_.world.seed(), PurposeId("programs.client"),
                             id.value());
   clients_.Launch(
       {.machine = machine,
        .id = id,
        .servers = std::move(servers),
        .generator = &generator_,
-       .random = &randoms_.insert_or_assign(machine, random).first->second},
+       .random =
+           &random_streams_.insert_or_assign(machine, random).first->second},
       std::move(body));
 }
 
 std::vector<NodeId> ClientWorkload::ServersFor(NodeId only) const {
   if (only != kNoNode) return {only};
-  return clients_.ServersOf(clients_.FinalMachine());
+  return clients_.ServersOf(clients_.FinalClientMachine());
 }
 
 auto ClientWorkload::RunFreshClients(const std::vector<NodeId>& servers,
                                      std::uint32_t count, const Task& task)
     -> std::optional<Failure> {
-  if (cut_short()) return std::nullopt;
+  if (has_ended_early()) return std::nullopt;
   const auto machine = [this](std::uint32_t i) {
-    return NodeId(clients_.FinalMachine().value() + i);
+    return NodeId(clients_.FinalClientMachine().value() + i);
   };
   // These stay valid for the fibers, which end before this function returns.
   std::optional<Failure> failure;
   std::vector<const RetryingClient*> running(count);
   std::uint32_t finished = 0;
   for (std::uint32_t i = 0; i < count; ++i) {
-    Spawn(machine(i), servers, NodeId(ids_.back().value() + ++fresh_clients_),
+    Spawn(machine(i), servers,
+          NodeId(load_client_ids_.back().value() + ++fresh_client_count_),
           [&, i](Client* worker) {
             RetryingClient visitor(testbed_.world.node(machine(i)), worker);
             running[i] = &visitor;
@@ -123,22 +125,23 @@ auto ClientWorkload::RunFreshClients(const std::vector<NodeId>& servers,
           });
   }
   const auto progress = [&] {
-    std::uint64_t sum = calls_.history().call_count();
-    for (const RetryingClient* one : running) sum += one ? one->progress() : 0;
+    std::uint64_t sum = call_recorder_.history().call_count();
+    for (const RetryingClient* one : running)
+      sum += one ? one->completed_requests() : 0;
     return sum;
   };
-  const auto done = [&] { return finished == count || cut_short(); };
+  const auto done = [&] { return finished == count || has_ended_early(); };
   const Nanos limit = kHangLimit + testbed_.scenario.workload.timeout;
   while (!done()) {
     const std::uint64_t before = progress();
     if (testbed_.loop.RunFor(limit, done) || progress() != before) continue;
-    failure = Failure{{.stream = {.request = Request::kGet},
+    failure = Failure{{.stream = {.request = RequestKind::kGet},
                        .waited = limit,
                        .error = "the client is blocked"}};
     break;
   }
   for (std::uint32_t i = 0; i < count; ++i) clients_.StopClient(machine(i));
-  return cut_short() ? std::nullopt : failure;
+  return has_ended_early() ? std::nullopt : failure;
 }
 
 auto ClientWorkload::RunFreshClient(NodeId only, const Task& task)
@@ -155,7 +158,7 @@ auto ClientWorkload::MakeRequests(const std::vector<NodeId>& servers,
     -> std::optional<Failure> {
   SharedRequestQueue backlog;
   const auto work = [&](std::uint32_t count, RetryLimit its_limit, Nanos time) {
-    backlog.next = 0;
+    backlog.next_unclaimed = 0;
     return RunFreshClients(servers, count, [&](RetryingClient* client) {
       return client->ProcessRequests(list, its_limit, time, &backlog);
     });
@@ -164,14 +167,14 @@ auto ClientWorkload::MakeRequests(const std::vector<NodeId>& servers,
     return !absl::c_linear_search(backlog.done, false);
   };
   std::optional<Failure> failure =
-      work(1, limit, plan_.final_clients > 1 ? kSingleClientTime : kNever);
+      work(1, limit, plan_.max_final_clients > 1 ? kSingleClientTime : kNever);
   if (failure || finished()) return failure;
-  work(plan_.final_clients, kFewAttempts, kNever);
+  work(plan_.max_final_clients, kFewAttempts, kNever);
   return finished() ? std::nullopt : work(1, limit, kNever);
 }
 
 std::vector<NodeId> ClientWorkload::PinnedNodes() const {
-  std::vector<NodeId> nodes = clients_.ServersOf(ids_.front());
+  std::vector<NodeId> nodes = clients_.ServersOf(load_client_ids_.front());
   if (nodes.size() == 1 || !clients_.CanPinClients()) nodes.clear();
   return nodes;
 }
@@ -189,33 +192,34 @@ RetryLimit ClientWorkload::RequiredRetryLimit(bool any_node) const {
 
 absl::Status ClientWorkload::AwaitFirstRequest(
     absl::FunctionRef<bool()> give_up) {
-  if (ids_.empty()) return absl::OkStatus();
-  const NodeId client = clients_.FinalMachine();
+  if (load_client_ids_.empty()) return absl::OkStatus();
+  const NodeId client = clients_.FinalClientMachine();
   absl::Status last = absl::UnknownError("no response");
   Spawn(client, clients_.ServersOf(client), client, [&](Client* first) {
     RetryingClient visitor(testbed_.world.node(client), first);
     while (!(last = visitor.Prepare(plan_.pings.back())).ok()) {
     }
   });
-  testbed_.loop.RunFor(kStartLimit,
-                       [&] { return last.ok() || cut_short() || give_up(); });
+  testbed_.loop.RunFor(kStartTimeout, [&] {
+    return last.ok() || has_ended_early() || give_up();
+  });
   clients_.StopClient(client);
   if (!last.ok()) return last;
   for (const NodeId node : PinnedNodes()) {
     RunFreshClient(node, [&](RetryingClient* visitor) {
-      for (const Request request : plan_.pings) {
+      for (const RequestKind request : plan_.pings) {
         if (visitor->Ping(request, kFewAttempts)) continue;
         served_at_start_[request].insert(node);
-        if (request == Request::kGet &&
+        if (request == RequestKind::kGet &&
             ServerOf(visitor->client(), node) == node)
-          readers_at_start_.insert(node);
+          read_servers_at_start_.insert(node);
       }
       return std::nullopt;
     });
   }
   // After a fault, the nodes may have served one after the other, as leaders.
-  if (testbed_.driver->changes() > 0) readers_at_start_.clear();
-  fresh_clients_ = 0;  // these have recorded nothing
+  if (testbed_.driver->change_count() > 0) read_servers_at_start_.clear();
+  fresh_client_count_ = 0;  // these have recorded nothing
   return absl::OkStatus();
 }
 
@@ -225,15 +229,15 @@ absl::Status ClientWorkload::AwaitFirstRequest(
 // measured at the usual pace.
 void ClientWorkload::WaitThinkTime(NodeId client, std::uint32_t slowdown) {
   const WorkloadSpec& workload = testbed_.scenario.workload;
-  RandomStream& random = randoms_.at(client);
-  Nanos pause =
-      random.Between(workload.pace.think.low, workload.pace.think.high);
+  RandomStream& random = random_streams_.at(client);
+  Nanos pause = random.Between(workload.pace.think_time.low,
+                               workload.pace.think_time.high);
   // Slow clients with a fixed pause would all call at the same moment.
   if (slowdown > 1) pause = random.Between(0, 2 * pause * slowdown);
   const Nanos now = testbed_.world.scenario_now();
   const Nanos end = testbed_.scenario.run.length;
   if (now < end) {
-    pause = std::min(LoadCurve(&workload, end).Stretch(now, pause),
+    pause = std::min(LoadCurve(&workload, end).ScalePause(now, pause),
                      end - now + pause);
   }
   testbed_.world.node(client)->Sleep(pause);
@@ -251,23 +255,24 @@ void ClientWorkload::StartLoadClient(NodeId client) {
         1, (workload.clients - roaming) / std::uint32_t(servers.size()));
     servers.resize(1);
   }
-  ++running_;
+  ++running_load_clients_;
   Spawn(client, std::move(servers), client, [=, this](Client* worker) {
     if (open_loop_) {
-      while (const auto op = open_loop_->Await(client)) worker->Execute(*op);
+      while (const auto op = open_loop_->AwaitOperation(client))
+        worker->Execute(*op);
     }
     while (!stopped_ && !clients_.Aborted()) {
       WaitThinkTime(client, slowdown);
-      worker->Execute(generator_.Next(&randoms_.at(client)));
+      worker->Execute(generator_.Next(&random_streams_.at(client)));
     }
     if (!clients_.Aborted()) worker->Finish();
-    --running_;
+    --running_load_clients_;
   });
 }
 
 void ClientWorkload::Start() {
   if (stopped_) return;
-  for (const NodeId client : ids_) StartLoadClient(client);
+  for (const NodeId client : load_client_ids_) StartLoadClient(client);
   if (open_loop_) open_loop_->Start();
 }
 
@@ -277,22 +282,22 @@ void ClientWorkload::Stop() {
 }
 
 bool ClientWorkload::Finished() const {
-  return ids_.empty() || clients_.Aborted() ||
+  return load_client_ids_.empty() || clients_.Aborted() ||
          (open_loop_ && !open_loop_->running());
 }
 
 void ClientWorkload::ShutDown() {
   Stop();
-  for (const NodeId client : ids_) clients_.StopClient(client);
+  for (const NodeId client : load_client_ids_) clients_.StopClient(client);
 }
 
 // ---- after the load ----
 
 // Later calls say little, because a bug may slow down or stop all of them.
-auto ClientWorkload::SuccessesBeforeFaults(Request request) const
+auto ClientWorkload::SuccessesBeforeFaults(RequestKind request) const
     -> std::vector<Success> {
   const Nanos until = testbed_.FirstFaultTime();
-  const reports::History& history = calls_.history();
+  const reports::History& history = call_recorder_.history();
   std::vector<Success> successes;
   const auto add = [&](const auto& call) {
     if (call.outcome != reports::Outcome::kOk || call.return_ns > until) return;
@@ -302,7 +307,7 @@ auto ClientWorkload::SuccessesBeforeFaults(Request request) const
             : ParseNodeName(history.name(call.node));
     successes.push_back({node, call.return_ns - call.call_ns});
   };
-  const bool reads = request == Request::kGet;
+  const bool reads = request == RequestKind::kGet;
   for (const reports::Operation& op : history.ops()) {
     if (op.kind == (reads ? reports::OpKind::kGet : reports::OpKind::kPut))
       add(op);
@@ -319,7 +324,7 @@ auto ClientWorkload::SuccessesBeforeFaults(Request request) const
 void ClientWorkload::AddNodesThatServedLater() {
   constexpr int kRounds = 3;
   if (PinnedNodes().empty()) return;
-  for (const Request request : plan_.pings) {
+  for (const RequestKind request : plan_.pings) {
     std::vector<NodeId> responders;
     for (const Success& call : SuccessesBeforeFaults(request)) {
       if (call.node != kNoNode) responders.push_back(call.node);
@@ -339,10 +344,10 @@ void ClientWorkload::AddNodesThatServedLater() {
 }
 
 auto ClientWorkload::ProbeNode(NodeId node, RetryingClient* visitor,
-                               std::map<Request, UnreadyNode>* first_lost)
+                               std::map<RequestKind, UnreadyNode>* first_lost)
     -> std::optional<Failure> {
   const bool must_serve = node_requirement_ == NodeRequirement::kServe;
-  for (const Request request : plan_.pings) {
+  for (const RequestKind request : plan_.pings) {
     if (must_serve) served_at_start_[request].insert(node);
     const bool served = served_at_start_[request].contains(node);
     const RetryLimit limit = must_serve ? RequiredRetryLimit(/*any_node=*/false)
@@ -350,10 +355,11 @@ auto ClientWorkload::ProbeNode(NodeId node, RetryingClient* visitor,
                                         : kFewAttempts;
     const auto failure = visitor->Ping(request, limit);
     if (!failure) {
-      serving_[request].insert(node);
-      if (request == Request::kGet && ServerOf(visitor->client(), node) == node)
-        readers_.insert(node);
-      if (request != Request::kPut) continue;
+      serving_after_faults_[request].insert(node);
+      if (request == RequestKind::kGet &&
+          ServerOf(visitor->client(), node) == node)
+        read_servers_after_faults_.insert(node);
+      if (request != RequestKind::kPut) continue;
       const auto refused = visitor->WriteMarkerKeys(node, limit);
       // The node may have lost its role meanwhile.
       if (refused && !visitor->Ping(request, kFewAttempts)) return refused;
@@ -361,7 +367,7 @@ auto ClientWorkload::ProbeNode(NodeId node, RetryingClient* visitor,
       return failure;
     } else if (served) {
       const std::string why = absl::StrCat(
-          "served ", request == Request::kGet ? "reads" : "writes",
+          "served ", request == RequestKind::kGet ? "reads" : "writes",
           " before the faults, but now fails them (", failure->request.error,
           "), and fewer nodes serve them than before");
       first_lost->emplace(request, UnreadyNode{node, why});
@@ -372,7 +378,7 @@ auto ClientWorkload::ProbeNode(NodeId node, RetryingClient* visitor,
 
 void ClientWorkload::ProbeNodes() {
   AddNodesThatServedLater();
-  std::map<Request, UnreadyNode> first_lost;
+  std::map<RequestKind, UnreadyNode> first_lost;
   for (const NodeId node : PinnedNodes()) {
     const auto failure = RunFreshClient(node, [&](RetryingClient* visitor) {
       return ProbeNode(node, visitor, &first_lost);
@@ -382,31 +388,35 @@ void ClientWorkload::ProbeNodes() {
       NoteRefusal(failure->request);
       continue;
     }
-    facts_.unserved.push_back(failure->request);
+    facts_.unserved_requests.push_back(failure->request);
     if (node_requirement_ == NodeRequirement::kServe)
       break;  // each failure takes long
   }
   for (auto& [request, lost] : first_lost) {
-    if (cut_short() || !facts_.unready.empty()) return;
-    if (serving_[request].size() >= served_at_start_[request].size()) continue;
-    lost.waited = testbed_.world.scenario_now() - facts_.healed;
-    facts_.unready.push_back(std::move(lost));
+    if (has_ended_early() || !facts_.unready_nodes.empty()) return;
+    if (serving_after_faults_[request].size() >=
+        served_at_start_[request].size())
+      continue;
+    lost.waited = testbed_.world.scenario_now() - facts_.healed_at;
+    facts_.unready_nodes.push_back(std::move(lost));
   }
-  if (!cut_short() && facts_.unready.empty()) NoteNewRedirections();
+  if (!has_ended_early() && facts_.unready_nodes.empty()) NoteNewRedirections();
 }
 
 // If only a leader serves, the final reads show whether there is one.
 void ClientWorkload::NoteNewRedirections() {
-  if (readers_at_start_.size() <= std::max<std::size_t>(1, readers_.size()))
+  if (read_servers_at_start_.size() <=
+      std::max<std::size_t>(1, read_servers_after_faults_.size()))
     return;
-  for (const NodeId node : readers_at_start_) {
-    if (readers_.contains(node) || !serving_[Request::kGet].contains(node))
+  for (const NodeId node : read_servers_at_start_) {
+    if (read_servers_after_faults_.contains(node) ||
+        !serving_after_faults_[RequestKind::kGet].contains(node))
       continue;
-    facts_.unready.push_back(
+    facts_.unready_nodes.push_back(
         {node,
          "served reads before the faults, but now redirects them, and fewer "
          "nodes serve them than before",
-         testbed_.world.scenario_now() - facts_.healed});
+         testbed_.world.scenario_now() - facts_.healed_at});
   }
 }
 
@@ -416,21 +426,22 @@ void ClientWorkload::CountServingNodes() {
     return visitor->Ping(plan_.pings.back(),
                          RequiredRetryLimit(/*any_node=*/true));
   });
-  if (down) return facts_.unserved.push_back(down->request);
+  if (down) return facts_.unserved_requests.push_back(down->request);
   std::vector<NodeSample> samples;
   for (const NodeId node : PinnedNodes()) {
-    for (const Request request : plan_.pings) {
-      samples.push_back(
-          Resample({.node = node, .request = request, .counted = true}));
-      if (samples.back().calls.ok > 0) serving_[request].insert(node);
+    for (const RequestKind request : plan_.pings) {
+      samples.push_back(Resample(
+          {.node = node, .request = request, .is_single_call_probe = true}));
+      if (samples.back().calls.ok > 0)
+        serving_after_faults_[request].insert(node);
     }
   }
   // If more than a leader serves, the others may only be slow to join.
-  const Nanos deadline = facts_.healed + facts_.recovery_time;
+  const Nanos deadline = facts_.healed_at + facts_.recovery_time;
   bool all = true;
   for (NodeSample& sample : samples) {
-    std::set<NodeId>& serving = serving_[sample.request];
-    while (sample.calls.ok == 0 && serving.size() > 1 && !cut_short()) {
+    std::set<NodeId>& serving = serving_after_faults_[sample.request];
+    while (sample.calls.ok == 0 && serving.size() > 1 && !has_ended_early()) {
       sample = Resample(sample);
       if (sample.calls.ok > 0) serving.insert(sample.node);
       if (sample.at >= deadline) break;
@@ -438,10 +449,10 @@ void ClientWorkload::CountServingNodes() {
     if (serving.size() > 1) served_at_start_[sample.request] = serving;
     all &= sample.calls.ok > 0;
   }
-  if (!all && !cut_short()) facts_.suspect_nodes = std::move(samples);
+  if (!all && !has_ended_early()) facts_.suspect_nodes = std::move(samples);
 }
 
-Nanos ClientWorkload::FastestCall(Request request) const {
+Nanos ClientWorkload::LowestLatency(RequestKind request) const {
   Nanos fastest = kNever;
   for (const Success& call : SuccessesBeforeFaults(request)) {
     fastest = std::min(fastest, call.latency);
@@ -452,11 +463,12 @@ Nanos ClientWorkload::FastestCall(Request request) const {
 NodeSample ClientWorkload::Resample(const NodeSample& sample) {
   ShutDown();
   NodeSample result{sample.node, sample.request, sample.key};
-  result.counted = sample.counted;
+  result.is_single_call_probe = sample.is_single_call_probe;
   RunFreshClient(sample.node, [&](RetryingClient* visitor) {
-    if (sample.counted) {
-      result.calls = {.ok = !visitor->Ping(sample.request, kCountedAttempts),
-                      .all = 1};
+    if (sample.is_single_call_probe) {
+      result.calls = {
+          .ok = !visitor->Ping(sample.request, kServingCountRetryLimit),
+          .all = 1};
     } else {
       if (sample.node == kNoNode && plan_.retry_time)  // to find the leader
         visitor->Ping(sample.request, RequiredRetryLimit(/*any_node=*/true));
@@ -476,29 +488,30 @@ void ClientWorkload::SampleNodes() {
       node_requirement_ != NodeRequirement::kServe && served_at_start_.empty();
   if (nodes.empty() || leader_only) nodes = {kNoNode};
   for (const NodeId node : nodes) {
-    std::vector<Request> requests = plan_.pings;
-    std::erase_if(requests, [&](Request request) {
-      return node != kNoNode && !(served_at_start_[request].contains(node) &&
-                                  serving_[request].contains(node));
+    std::vector<RequestKind> requests = plan_.pings;
+    std::erase_if(requests, [&](RequestKind request) {
+      return node != kNoNode &&
+             !(served_at_start_[request].contains(node) &&
+               serving_after_faults_[request].contains(node));
     });
     if (requests.empty()) continue;
     std::vector<NodeSample> doubtful;
     RunFreshClient(node, [&](RetryingClient* visitor) {
-      for (const Request request : requests) {
+      for (const RequestKind request : requests) {
         // To connect, or to find the leader.
         visitor->Ping(request, leader_only
                                    ? RequiredRetryLimit(/*any_node=*/true)
                                    : kFewAttempts);
         const NodeSample sample =
             visitor->Sample({node, request}, kQuickSampleCalls, 0);
-        if (IsSuspectSample(sample, FastestCall(sample.request)))
+        if (IsSuspectSample(sample, LowestLatency(sample.request)))
           doubtful.push_back(sample);
       }
       return std::nullopt;
     });
     for (const NodeSample& quick : doubtful) {
       const NodeSample sample = Resample(quick);
-      if (IsSuspectSample(sample, FastestCall(sample.request)))
+      if (IsSuspectSample(sample, LowestLatency(sample.request)))
         facts_.suspect_nodes.push_back(sample);
     }
   }
@@ -530,13 +543,13 @@ void ClientWorkload::CompareNodes(
 // keys in the control run. Other refusals are a defect of the node.
 void ClientWorkload::NoteRefusal(const UnservedRequest& refused) {
   if (!testbed_.scenario.expect.nodes_recover ||
-      testbed_.driver->changes() == 0 ||
-      !serving_[Request::kGet].contains(refused.node)) {
+      testbed_.driver->change_count() == 0 ||
+      !serving_after_faults_[RequestKind::kGet].contains(refused.node)) {
     return;
   }
   const NodeSample sample =
       Resample({refused.node, refused.stream.request, refused.key});
-  if (IsSuspectSample(sample, FastestCall(sample.request)))
+  if (IsSuspectSample(sample, LowestLatency(sample.request)))
     facts_.suspect_nodes.push_back(sample);
 }
 
@@ -546,18 +559,18 @@ void ClientWorkload::NoteFailedRead(const Failure& failure) {
       node_requirement_ == NodeRequirement::kServeAsInControlRun)
     return;
   if (node_requirement_ == NodeRequirement::kServe)
-    return facts_.unserved.push_back(read);
+    return facts_.unserved_requests.push_back(read);
   if (failure.refused) return NoteRefusal(read);
   // Many clients report every error as an unknown outcome, even the refusal of
   // a standby.
-  const auto& serving = serving_[Request::kGet];
+  const auto& serving = serving_after_faults_[RequestKind::kGet];
   if (failure.failed_fast && !serving.empty() && !serving.contains(read.node) &&
-      serving.size() >= served_at_start_[Request::kGet].size()) {
+      serving.size() >= served_at_start_[RequestKind::kGet].size()) {
     return;
   }
-  UnservedRequest& silent = facts_.unserved.emplace_back(read);
+  UnservedRequest& silent = facts_.unserved_requests.emplace_back(read);
   if (!testbed_.scenario.expect.nodes_recover) {
-    silent.waived = Waived{Waiver::kScenario};
+    silent.waived = DetailedWaiver{Waiver::kScenario};
   }
 }
 
@@ -576,23 +589,23 @@ bool ClientWorkload::ReadEachNode() {
     std::set<NodeId> servers;
     std::optional<Failure> failure = MakeRequests(
         {node}, limit,
-        WithServerTracking(ReadsInto(&values[node]), node, &servers));
-    if (cut_short()) return false;
+        WithServerTracking(FinalReadsInto(&values[node]), node, &servers));
+    if (has_ended_early()) return false;
     if (!failure) {
       if (servers.empty()) servers.insert(node);  // there are no keys
       read_from.merge(servers);
       continue;
     }
-    reads.refusing.push_back(node);
+    reads.refusing_nodes.push_back(node);
     failure->request.node = node;
     values.erase(node);
-    reads.refusals.insert(failure->request.error);
+    reads.refusal_errors.insert(failure->request.error);
     NoteFailedRead(*failure);
     if (node_requirement_ == NodeRequirement::kServe) break;
   }
   reads.read_from.assign(read_from.begin(), read_from.end());
   for (const auto& [node, its_values] : values) {
-    if (!read_from.contains(node)) reads.redirecting.push_back(node);
+    if (!read_from.contains(node)) reads.redirecting_nodes.push_back(node);
   }
   CompareNodes(values);
   // If a node still has a value after another one has missed it, the checkers
@@ -600,13 +613,13 @@ bool ClientWorkload::ReadEachNode() {
   for (const auto& [node, its_values] : values) {
     if (its_values == values.rbegin()->second) continue;
     StringMap<std::string> again;
-    MakeRequests({node}, limit, ReadsInto(&again));
+    MakeRequests({node}, limit, FinalReadsInto(&again));
   }
   return !values.empty();
 }
 
 void ClientWorkload::ProbeAndReadNodes(Nanos idle_time) {
-  if (facts_.unserved.empty()) {
+  if (facts_.unserved_requests.empty()) {
     if (node_requirement_ == NodeRequirement::kServeAsInControlRun)
       CountServingNodes();
     if (node_requirement_ == NodeRequirement::kServeAsBeforeLoad ||
@@ -614,7 +627,7 @@ void ClientWorkload::ProbeAndReadNodes(Nanos idle_time) {
       ProbeNodes();
   }
   if (AllServed() && testbed_.scenario.expect.nodes_recover &&
-      testbed_.driver->changes() > 0 && !testbed_.has_short_ending()) {
+      testbed_.driver->change_count() > 0 && !testbed_.has_short_ending()) {
     SampleNodes();
   }
   // Replicas may lag, and a deposed primary may serve for a while.
@@ -623,42 +636,44 @@ void ClientWorkload::ProbeAndReadNodes(Nanos idle_time) {
     StringMap<std::string> values;
     const auto failure =
         MakeRequests(ServersFor(kNoNode), RequiredRetryLimit(/*any_node=*/true),
-                     ReadsInto(&values));
-    if (failure) return facts_.unserved.push_back(failure->request);
+                     FinalReadsInto(&values));
+    if (failure) return facts_.unserved_requests.push_back(failure->request);
   }
-  if (!cut_short())
+  if (!has_ended_early())
     facts_.final_reads.status = FinalReadFacts::Status::kComplete;
 }
 
 bool ClientWorkload::TryProbeAndReadEarly() {
   const LivenessFacts before = facts_;
   ProbeAndReadNodes(std::min(plan_.idle_time, kShortIdleTime));
-  if (cut_short() || (AllServed() && facts_.suspect_nodes.empty())) return true;
+  if (has_ended_early() || (AllServed() && facts_.suspect_nodes.empty()))
+    return true;
   facts_ = before;
-  serving_.clear();
-  readers_.clear();
+  serving_after_faults_.clear();
+  read_servers_after_faults_.clear();
   return false;
 }
 
 void ClientWorkload::RunFinalReadPhase() {
   // An open loop may have had no operation at all.
-  if (ids_.empty() || (open_loop_ && calls_.history().call_count() == 0))
+  if (load_client_ids_.empty() ||
+      (open_loop_ && call_recorder_.history().call_count() == 0))
     return;
   facts_.final_reads.status = FinalReadFacts::Status::kIncomplete;
   // A call that is still in flight afterwards has an unknown outcome.
   testbed_.loop.RunFor(testbed_.scenario.run.settle,
-                       [this] { return running_ == 0; });
+                       [this] { return running_load_clients_ == 0; });
   ShutDown();
   node_requirement_ = clients_.RequirementOfEachNode();
-  is_early_ = testbed_.has_short_ending() && plan_.has_fresh_reads &&
-              AllServed() && TryProbeAndReadEarly();
-  if (is_early_) return;
+  is_probing_early_ = testbed_.has_short_ending() && plan_.has_fresh_reads &&
+                      AllServed() && TryProbeAndReadEarly();
+  if (is_probing_early_) return;
   testbed_.RunToFullEndingTime(/*idle=*/0);
   ProbeAndReadNodes(plan_.idle_time);
 }
 
 bool ClientWorkload::UsesAllNodes() const {
-  return !ids_.empty() &&
+  return !load_client_ids_.empty() &&
          PinnedNodes().size() == testbed_.scenario.cluster.nodes;
 }
 
@@ -667,9 +682,11 @@ std::optional<UnservedRequest> ClientWorkload::TestServiceWithout(NodeId lost,
   std::vector<NodeId> servers = ServersFor(kNoNode);
   if (servers.size() > 1) std::erase(servers, lost);
   StringMap<std::string> values;
-  const auto failure = MakeRequests(
-      servers, {std::numeric_limits<int>::max(), time},
-      [&values](Client* client) { return client->ServiceCheck(&values); });
+  const auto failure =
+      MakeRequests(servers, {std::numeric_limits<int>::max(), time},
+                   [&values](Client* client) {
+                     return client->ServiceCheckRequests(&values);
+                   });
   return failure ? std::optional(failure->request) : std::nullopt;
 }
 
@@ -683,12 +700,12 @@ void ClientWorkload::ProbeRequests() {
                         &Client::FinalWrites);
   };
   std::optional<Failure> failure = rewrite();
-  if (failure && is_early_) {
+  if (failure && is_probing_early_) {
     testbed_.RunToFullEndingTime(plan_.idle_time);
     failure = rewrite();
   }
-  if (failure) facts_.unserved.push_back(failure->request);
-  facts_.probed = !cut_short();
+  if (failure) facts_.unserved_requests.push_back(failure->request);
+  facts_.all_requests_probed = !has_ended_early();
 }
 
 }  // namespace wringer::sim

@@ -1,5 +1,6 @@
 // The workload of every system but our database: it runs the system's clients
-// (client.h) under the load of a Generator. After the clients have stopped:
+// (client.h) under the load of a OperationGenerator. After the clients have
+// stopped:
 //
 //   1. A fresh client probes each node. As many nodes must serve reads, and
 //      writes, as before the load; which ones may have changed with the leader.
@@ -47,7 +48,7 @@ class ClientWorkload final : public Workload {
   void Start() override;
   void Stop() override;
   bool Finished() const override;
-  WorkloadCounts Counts() const override { return calls_.Counts(); }
+  WorkloadCounts Counts() const override { return call_recorder_.Counts(); }
   CallsView Calls() const override;
   void RunFinalReadPhase() override;
   bool UsesAllNodes() const override;
@@ -87,52 +88,57 @@ class ClientWorkload final : public Workload {
   // For a request that must succeed.
   RetryLimit RequiredRetryLimit(bool any_node) const;
   // The successful requests of this kind before the first fault.
-  std::vector<Success> SuccessesBeforeFaults(Request request) const;
+  std::vector<Success> SuccessesBeforeFaults(RequestKind request) const;
   void AddNodesThatServedLater();
   // Returns the first request that failed although the node had to serve it.
   // It has a key if the node refuses only that write.
-  std::optional<Failure> ProbeNode(NodeId node, RetryingClient* visitor,
-                                   std::map<Request, UnreadyNode>* first_lost);
+  std::optional<Failure> ProbeNode(
+      NodeId node, RetryingClient* visitor,
+      std::map<RequestKind, UnreadyNode>* first_lost);
   void ProbeNodes();
   void NoteNewRedirections();
   void CountServingNodes();
   void SampleNodes();
   // The lowest latency of such a request in the load; 0 if there was none.
-  Nanos FastestCall(Request request) const;
+  Nanos LowestLatency(RequestKind request) const;
   void NoteRefusal(const UnservedRequest& refused);
   void NoteFailedRead(const Failure& failure);
   bool ReadEachNode();
   void CompareNodes(const std::map<NodeId, StringMap<std::string>>& values);
   bool AllServed() const {
-    return facts_.unserved.empty() && facts_.unready.empty();
+    return facts_.unserved_requests.empty() && facts_.unready_nodes.empty();
   }
   // Steps 1 to 3.
   void ProbeAndReadNodes(Nanos idle_time);
   // Returns false, and leaves the facts unchanged, if a request fails or a node
   // is not ready.
   bool TryProbeAndReadEarly();
-  bool cut_short() const { return testbed_.loop.over() || clients_.Aborted(); }
+  bool has_ended_early() const {
+    return testbed_.loop.has_ended_early() || clients_.Aborted();
+  }
 
   Testbed& testbed_;
-  const CallRecorder& calls_;
+  const CallRecorder& call_recorder_;
   ClientProcesses& clients_;
   const WorkloadPlan plan_;
   LivenessFacts& facts_;
-  Generator generator_;
+  OperationGenerator generator_;
   std::optional<OpenLoop> open_loop_;
-  std::vector<NodeId> ids_;
-  std::map<NodeId, RandomStream> randoms_;  // of the process on each machine
-  NodeRequirement node_requirement_ =
-      NodeRequirement::kServeAsBeforeLoad;  // set after the load
-  std::map<Request, std::set<NodeId>> served_at_start_;
-  std::map<Request, std::set<NodeId>> serving_;  // after the faults
+  std::vector<NodeId> load_client_ids_;
+  // Of the process on each machine.
+  std::map<NodeId, RandomStream> random_streams_;
+  // Set after the load.
+  NodeRequirement node_requirement_ = NodeRequirement::kServeAsBeforeLoad;
+  std::map<RequestKind, std::set<NodeId>> served_at_start_;
+  // After the faults.
+  std::map<RequestKind, std::set<NodeId>> serving_after_faults_;
   // Of these, the nodes that serve reads themselves, and do not redirect them.
-  std::set<NodeId> readers_at_start_;
-  std::set<NodeId> readers_;
-  std::uint32_t fresh_clients_ = 0;
-  std::size_t running_ = 0;  // clients of the load
+  std::set<NodeId> read_servers_at_start_;
+  std::set<NodeId> read_servers_after_faults_;
+  std::uint32_t fresh_client_count_ = 0;
+  std::size_t running_load_clients_ = 0;  // clients of the load
   bool stopped_ = false;
-  bool is_early_ = false;  // see TryProbeAndReadEarly
+  bool is_probing_early_ = false;  // see TryProbeAndReadEarly
 };
 
 }  // namespace wringer::sim

@@ -20,7 +20,7 @@ constexpr int kMaxRefusalsWithoutHolder = 8;
 // If one call in ten fails, so many fail in a row once in 10^8 calls.
 constexpr int kMaxDrainErrors = 8;
 // A drain gives up after this many dequeues for each enqueue of the run.
-constexpr std::uint64_t kMaxDrainFactor = 2;
+constexpr std::uint64_t kMaxDequeuesPerEnqueue = 2;
 constexpr char kScratchKey[] = "scratch";
 
 }  // namespace
@@ -38,18 +38,18 @@ std::vector<WeightedType> CollectionsOf(const MixSpec& mix) {
 absl::Status CollectionClient::Record(
     DataType type, ExchangeKind kind, Phase phase, std::string request,
     absl::FunctionRef<absl::StatusOr<std::string>()> send) {
-  const std::size_t call = parts_.calls->BeginExchange(
-      parts_.client, {.type = type,
-                      .kind = kind,
-                      .phase = phase,
-                      .request = std::move(request)});
+  const std::size_t call = deps_.call_recorder->BeginExchange(
+      deps_.client, {.type = type,
+                     .kind = kind,
+                     .phase = phase,
+                     .request = std::move(request)});
   const absl::StatusOr<std::string> response = send();
-  parts_.calls->EndExchange(call, store_.server(), response);
+  deps_.call_recorder->EndExchange(call, store_.server(), response);
   return response.status();
 }
 
 std::int64_t CollectionClient::UniqueValue() const {
-  return std::int64_t(parts_.calls->history().call_count() + 1);
+  return std::int64_t(deps_.call_recorder->history().call_count() + 1);
 }
 
 // ---- writes and reads ----
@@ -145,7 +145,7 @@ absl::StatusOr<bool> CollectionClient::Dequeue(Phase phase) {
 // A fault can leave a lock held forever, and nothing more would be learned. So
 // the clients then move on to a new one.
 absl::Status CollectionClient::UseLock(Phase phase, Nanos hold) {
-  SharedLock& lock = *parts_.lock;
+  SharedLock& lock = *deps_.lock;
   const std::string key = absl::StrCat("lock", lock.number);
   const std::int64_t owner = UniqueValue();
   const auto request = [&](Slice type) {
@@ -173,7 +173,7 @@ absl::Status CollectionClient::UseLock(Phase phase, Nanos hold) {
   }
   lock.refusals_without_holder = 0;
   ++lock.holders;
-  parts_.runtime->Sleep(hold);
+  deps_.runtime->Sleep(hold);
   --lock.holders;
   for (int attempt = 1;; ++attempt) {
     const absl::Status released =
@@ -185,10 +185,10 @@ absl::Status CollectionClient::UseLock(Phase phase, Nanos hold) {
 
 // ---- the phases of a run ----
 
-void CollectionClient::Use(DataType type, bool writes, Phase phase) {
+void CollectionClient::RunOperation(DataType type, bool writes, Phase phase) {
   if (type == DataType::kLock) {
     // Only a long hold spans a fault, and only the load has faults.
-    const Nanos hold = parts_.random->Between(0, parts_.max_hold);
+    const Nanos hold = deps_.random->Between(0, deps_.max_lock_hold_time);
     UseLock(phase, phase == Phase::kLoad ? hold : 0).IgnoreError();
   } else if (writes) {
     Write(type, phase).IgnoreError();
@@ -199,22 +199,24 @@ void CollectionClient::Use(DataType type, bool writes, Phase phase) {
   }
 }
 
-void CollectionClient::CatchUp() {
+void CollectionClient::ReadRestOfLog() {
   if (next_offset_ > 0) Read(DataType::kLog, Phase::kRecovery).IgnoreError();
 }
 
 absl::Status CollectionClient::FinalRead(DataType type) {
   if (type == DataType::kLock) return absl::OkStatus();
   if (type != DataType::kQueue) return Read(type, Phase::kFinal);
-  const auto enqueues = std::ranges::count_if(
-      parts_.calls->history().exchanges(), [](const reports::Exchange& call) {
-        return call.type == DataType::kQueue &&
-               call.kind == ExchangeKind::kWrite;
-      });
+  const auto enqueues =
+      std::ranges::count_if(deps_.call_recorder->history().exchanges(),
+                            [](const reports::Exchange& call) {
+                              return call.type == DataType::kQueue &&
+                                     call.kind == ExchangeKind::kWrite;
+                            });
   // A long drain on a lossy network must not use up the time for one request,
   // so it continues after errors as long as it makes progress.
   int errors_left = 0;
-  for (std::uint64_t i = 0; i <= kMaxDrainFactor * std::uint64_t(enqueues);) {
+  for (std::uint64_t i = 0;
+       i <= kMaxDequeuesPerEnqueue * std::uint64_t(enqueues);) {
     const absl::StatusOr<bool> found = Dequeue(Phase::kFinal);
     if (!found.ok() && errors_left-- > 0) continue;
     if (!found.ok() || !*found) return found.status();
@@ -226,7 +228,7 @@ absl::Status CollectionClient::FinalRead(DataType type) {
 
 absl::Status CollectionClient::FinalWrite(DataType type) {
   if (type != DataType::kLock) return Write(type, Phase::kFinal);
-  ++parts_.lock->number;
+  ++deps_.lock->number;
   return UseLock(Phase::kFinal, /*hold=*/0);
 }
 

@@ -37,23 +37,23 @@ struct SharedLock {
 class CollectionClient {
  public:
   // All must outlive the client.
-  struct Parts {
-    CallRecorder* calls = nullptr;
+  struct Dependencies {
+    CallRecorder* call_recorder = nullptr;
     Store* store = nullptr;
     NodeRuntime* runtime = nullptr;
     RandomStream* random = nullptr;
     SharedLock* lock = nullptr;
     NodeId client{};
-    Nanos max_hold = 0;  // of a lock
+    Nanos max_lock_hold_time = 0;  // of a lock
   };
-  explicit CollectionClient(const Parts& parts)
-      : parts_(parts), store_(*parts.store) {}
+  explicit CollectionClient(const Dependencies& parts)
+      : deps_(parts), store_(*parts.store) {}
 
   // Makes one operation of the load. The lock ignores `writes`.
-  void Use(reports::DataType type, bool writes, reports::Phase phase);
+  void RunOperation(reports::DataType type, bool writes, reports::Phase phase);
   // If this client has read from the log, it reads the rest. The final reads
   // have new clients, which cannot show that a consumer's position is broken.
-  void CatchUp();
+  void ReadRestOfLog();
   // Reads everything, or drains the queue. Does nothing for the lock.
   absl::Status FinalRead(reports::DataType type);
   // Adds something, or acquires and releases a new lock.
@@ -79,7 +79,7 @@ class CollectionClient {
   absl::StatusOr<bool> Dequeue(reports::Phase phase);
   absl::Status UseLock(reports::Phase phase, Nanos hold);
 
-  const Parts parts_;
+  const Dependencies deps_;
   Store& store_;
   std::int64_t next_offset_ = 0;  // of the log
 };

@@ -40,12 +40,12 @@ struct RegisterKey {
 };
 
 // The clients of a run share one generator. Nothing here yields.
-class Generator {
+class OperationGenerator {
  public:
   static constexpr std::uint64_t kKeptKeyInterval = 4;
 
   // REQUIRES: some entry of `mix` has a weight, and `keys` > 0.
-  Generator(std::vector<MixEntry> mix, std::uint64_t keys);
+  OperationGenerator(std::vector<MixEntry> mix, std::uint64_t keys);
 
   Operation Next(RandomStream* random) const;
   // The key for a get, put or compare-and-set.
@@ -54,9 +54,9 @@ class Generator {
 
  private:
   const std::vector<MixEntry> mix_;
-  const std::uint64_t keys_;
+  const std::uint64_t key_count_;
   std::uint64_t total_weight_ = 0;
-  std::uint64_t puts_ = 0;
+  std::uint64_t put_count_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -15,13 +15,14 @@ constexpr char kListChanged[] = "a list lost or reordered elements";
 }  // namespace
 
 ListTransaction::ListTransaction(CallRecorder* calls, Assertions* assertions,
-                                 Store* store, ListOrder* order, NodeId client)
-    : calls_(*calls),
+                                 Store* store, ListPredecessors* order,
+                                 NodeId client)
+    : call_recorder_(*calls),
       assertions_(*assertions),
       store_(*store),
-      order_(*order),
+      predecessors_(*order),
       client_(client),
-      number_(calls->BeginTxn(client)),
+      txn_index_(calls->BeginTxn(client)),
       status_(store->Begin()) {}
 
 ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
@@ -39,7 +40,8 @@ ListTransaction::Tail ListTransaction::Parse(Slice key, Slice list) {
       break;
     }
     const reports::Tag known =
-        order_.try_emplace({id, tail.last}, tail.before_last).first->second;
+        predecessors_.try_emplace({id, tail.last}, tail.before_last)
+            .first->second;
     if (known == tail.before_last) continue;
     wrong = absl::StrCat("in ", key, ", v", tail.last, " follows ",
                          reports::VersionText(tail.before_last),
@@ -59,7 +61,7 @@ std::int64_t ListTransaction::Read(Slice key, std::int64_t initial) {
   const Tail tail = Parse(key, *list);
   reports::TxnAccess& access = AccessOf(key);
   access.reads = true;
-  access.seen = tail.last;
+  access.observed_tag = tail.last;
   access.number = tail.number.value_or(initial);
   return access.number;
 }
@@ -90,8 +92,9 @@ absl::Status ListTransaction::Commit() {
   const Outcome outcome = status_.ok()                     ? Outcome::kOk
                           : asked && !HadNoEffect(status_) ? Outcome::kUnknown
                                                            : Outcome::kFail;
-  calls_.EndTxn(number_, store_.server(), outcome,
-                status_.message() == kConflictError ? "" : status_.message());
+  call_recorder_.EndTxn(
+      txn_index_, store_.server(), outcome,
+      status_.message() == kConflictError ? "" : status_.message());
   return status_;
 }
 

@@ -21,7 +21,7 @@
 namespace wringer::sim {
 
 // For each key and element that any client has seen: the element before it.
-using ListOrder =
+using ListPredecessors =
     absl::flat_hash_map<std::pair<reports::KeyId, reports::Tag>, reports::Tag>;
 
 // All functions may yield. After an error of the store, the others do nothing,
@@ -31,7 +31,7 @@ class ListTransaction {
   // Records the call, and begins the transaction. The pointers must outlive
   // this object.
   ListTransaction(CallRecorder* calls, Assertions* assertions, Store* store,
-                  ListOrder* order, NodeId client);
+                  ListPredecessors* order, NodeId client);
 
   // Returns the number of the last element, or `initial` if there is none.
   // REQUIRES: this is the first use of the key.
@@ -55,19 +55,19 @@ class ListTransaction {
   };
 
   // Both results are valid until the next yield.
-  reports::Transaction& record() { return calls_.txn(number_); }
+  reports::Transaction& record() { return call_recorder_.txn(txn_index_); }
   reports::TxnAccess& AccessOf(Slice key) {
-    return calls_.AccessOf(number_, key);
+    return call_recorder_.AccessOf(txn_index_, key);
   }
   // Also checks that the list has the order of all that were seen before.
   Tail Parse(Slice key, Slice list);
 
-  CallRecorder& calls_;
+  CallRecorder& call_recorder_;
   Assertions& assertions_;
   Store& store_;
-  ListOrder& order_;
+  ListPredecessors& predecessors_;
   const NodeId client_;
-  const std::size_t number_;
+  const std::size_t txn_index_;
   absl::Status status_;
 };
 

@@ -10,7 +10,7 @@ namespace wringer::sim {
 namespace {
 
 // A slow load would need too long to show that the nodes have recovered.
-constexpr Nanos kMaxGapAfterLoad = 200 * kMillisecond;
+constexpr Nanos kMaxIntervalAfterLoad = 200 * kMillisecond;
 
 NodeId ClientAt(std::size_t index) {
   return NodeId(kClientNodeBase + std::uint32_t(index) + 1);
@@ -19,12 +19,12 @@ NodeId ClientAt(std::size_t index) {
 }  // namespace
 
 OpenLoop::OpenLoop(World* world, const Scenario* scenario,
-                   const Generator* generator, Nanos gap)
+                   const OperationGenerator* generator, Nanos gap)
     : world_(*world),
       scenario_(*scenario),
       generator_(*generator),
-      gap_(gap),
-      random_(world->seed(), Purpose("workload.open_loop")),
+      mean_interval_(gap),
+      random_(world->seed(), PurposeId("workload.open_loop")),
       script_(scenario->workload.script),
       slots_(scenario->workload.clients) {
   absl::c_stable_sort(script_,
@@ -36,20 +36,24 @@ OpenLoop::OpenLoop(World* world, const Scenario* scenario,
 void OpenLoop::ScheduleNext() {
   const Nanos end = scenario_.run.length;
   if (!script_.empty()) {
-    running_ = position_ < script_.size() && script_[position_].at < end;
-    due_ = running_ ? script_[position_].at : end;
-  } else if (gap_ == 0) {
-    due_ = end;
+    running_ =
+        script_position_ < script_.size() && script_[script_position_].at < end;
+    next_due_at_ = running_ ? script_[script_position_].at : end;
+  } else if (mean_interval_ == 0) {
+    next_due_at_ = end;
   } else {
-    const Nanos gap = due_ < end ? gap_ : std::min(gap_, kMaxGapAfterLoad);
-    const Nanos latest = std::max(due_, end) + 2 * kMaxGapAfterLoad;
+    const Nanos gap = next_due_at_ < end
+                          ? mean_interval_
+                          : std::min(mean_interval_, kMaxIntervalAfterLoad);
+    const Nanos latest =
+        std::max(next_due_at_, end) + 2 * kMaxIntervalAfterLoad;
     // The first operation comes after half a gap, on average.
-    due_ += random_.Between(0, running_ ? 2 * gap : gap);
-    due_ = std::min(due_, latest) / kMicrosecond * kMicrosecond;
+    next_due_at_ += random_.Between(0, running_ ? 2 * gap : gap);
+    next_due_at_ = std::min(next_due_at_, latest) / kMicrosecond * kMicrosecond;
     running_ = true;
   }
   world_.Schedule(
-      {.at = world_.scenario_start() + due_,
+      {.at = world_.scenario_start() + next_due_at_,
        .kind = EventKind::kWorkload,
        .fn = [](void* self,
                 std::uint64_t) { static_cast<OpenLoop*>(self)->Dispatch(); },
@@ -64,14 +68,14 @@ void OpenLoop::Dispatch() {
     client = random_.Below(slots_.size());
     op = generator_.Next(&random_);
   } else {
-    op.scripted = &script_[position_++];
+    op.scripted = &script_[script_position_++];
     op.kind = op.scripted->kind;
     client = op.scripted->client - 1;
   }
   ScheduleNext();
   for (std::size_t i = 0; i < slots_.size(); ++i) {
     const std::size_t index = (client + i) % slots_.size();
-    if (slots_[index].waiting == env::FiberId{} ||
+    if (slots_[index].waiting_fiber == env::FiberId{} ||
         world_.node(ClientAt(index))->paused()) {
       continue;
     }
@@ -81,7 +85,7 @@ void OpenLoop::Dispatch() {
 }
 
 void OpenLoop::Wake(std::size_t client) {
-  const env::FiberId fiber = std::exchange(slots_[client].waiting, {});
+  const env::FiberId fiber = std::exchange(slots_[client].waiting_fiber, {});
   if (fiber != env::FiberId{}) world_.node(ClientAt(client))->Unpark(fiber);
 }
 
@@ -91,11 +95,11 @@ void OpenLoop::Stop() {
   for (std::size_t i = 0; i < slots_.size(); ++i) Wake(i);
 }
 
-std::optional<Operation> OpenLoop::Await(NodeId client) {
+std::optional<Operation> OpenLoop::AwaitOperation(NodeId client) {
   if (stopped_) return std::nullopt;
-  Slot& slot = slots_[client.value() - kClientNodeBase - 1];
+  ClientSlot& slot = slots_[client.value() - kClientNodeBase - 1];
   NodeRuntime& runtime = *world_.node(client);
-  slot.waiting = runtime.self();
+  slot.waiting_fiber = runtime.self();
   runtime.Park();
   return std::exchange(slot.op, std::nullopt);
 }

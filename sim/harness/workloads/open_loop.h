@@ -21,8 +21,8 @@ class OpenLoop {
  public:
   // `gap` is the mean time between two operations; 0 gives none. The pointers
   // must outlive this object, and the world must not run after it.
-  OpenLoop(World* world, const Scenario* scenario, const Generator* generator,
-           Nanos gap);
+  OpenLoop(World* world, const Scenario* scenario,
+           const OperationGenerator* generator, Nanos gap);
 
   // Call it when the load begins, after the clients' fibers were spawned.
   void Start() { ScheduleNext(); }
@@ -33,11 +33,11 @@ class OpenLoop {
 
   // Parks the calling fiber of `client` until it has an operation. Returns
   // nothing after Stop.
-  std::optional<Operation> Await(NodeId client);
+  std::optional<Operation> AwaitOperation(NodeId client);
 
  private:
-  struct Slot {
-    env::FiberId waiting{};
+  struct ClientSlot {
+    env::FiberId waiting_fiber{};
     std::optional<Operation> op{};
   };
 
@@ -47,13 +47,13 @@ class OpenLoop {
 
   World& world_;
   const Scenario& scenario_;
-  const Generator& generator_;
-  const Nanos gap_;
+  const OperationGenerator& generator_;
+  const Nanos mean_interval_;
   RandomStream random_;
   std::vector<ScriptedOp> script_;  // in order of time
-  std::size_t position_ = 0;
-  std::vector<Slot> slots_;  // by client, from 0
-  Nanos due_ = 0;            // since the start of the load
+  std::size_t script_position_ = 0;
+  std::vector<ClientSlot> slots_;  // by client, from 0
+  Nanos next_due_at_ = 0;          // since the start of the load
   bool running_ = false;
   bool stopped_ = false;
 };

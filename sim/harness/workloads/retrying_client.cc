@@ -15,7 +15,7 @@ constexpr Nanos kMaxSampleTime = 60 * kSecond;
 
 }  // namespace
 
-absl::Status RetryingClient::Prepare(Request request) {
+absl::Status RetryingClient::Prepare(RequestKind request) {
   runtime_.Sleep(kRetryPause);
   WR_RETURN_IF_ERROR(client_.Prepare());
   return client_.Ping(request);
@@ -30,19 +30,19 @@ NodeSample RetryingClient::Sample(const NodeSample& kind, int calls,
   for (int i = 0; i < calls && now() < end; ++i) {
     const Nanos began = now();
     ++sample.calls.all;
-    const absl::Status status = kind.key
-                                    ? client_.Repeat(kind.request, *kind.key)
-                                    : client_.Ping(kind.request);
-    ++progress_;
+    const absl::Status status =
+        kind.key ? client_.RepeatRequest(kind.request, *kind.key)
+                 : client_.Ping(kind.request);
+    ++completed_requests_;
     if (status.ok()) {
       latencies.push_back(now() - began);
-      sample.runs.Add(std::exchange(failures_in_a_row, 0));
+      sample.failure_streaks.Add(std::exchange(failures_in_a_row, 0));
     } else {
       ++failures_in_a_row;
     }
     if (pause > 0) runtime_.Sleep(pause);
   }
-  sample.runs.Add(failures_in_a_row);
+  sample.failure_streaks.Add(failures_in_a_row);
   sample.calls.ok = latencies.size();
   std::ranges::sort(latencies);
   if (!latencies.empty()) sample.latency = latencies[latencies.size() / 2];
@@ -57,7 +57,7 @@ auto RetryingClient::Retry(const FinalRequest& request, RetryLimit limit)
     const Nanos sent = now();
     const absl::Status status = request.send();
     failed_fast &= now() - sent < kShortestTimeout;
-    ++progress_;
+    ++completed_requests_;
     if (status.ok()) return std::nullopt;
     const Nanos waited = now() - began;
     if (attempt == limit.attempts || waited >= limit.time) {
@@ -72,7 +72,7 @@ auto RetryingClient::Retry(const FinalRequest& request, RetryLimit limit)
   }
 }
 
-auto RetryingClient::Ping(Request request, RetryLimit limit)
+auto RetryingClient::Ping(RequestKind request, RetryLimit limit)
     -> std::optional<Failure> {
   return Retry({request, "", [&] { return client_.Ping(request); }}, limit);
 }
@@ -92,12 +92,12 @@ auto RetryingClient::ProcessRequests(const RequestList& list, RetryLimit limit,
   const std::size_t size = requests.size();
   backlog->done.resize(size);
   const Nanos began = now();
-  while (backlog->next < size &&
-         (now() - began < time || 2 * backlog->next >= size)) {
-    const std::size_t first = backlog->next;
+  while (backlog->next_unclaimed < size &&
+         (now() - began < time || 2 * backlog->next_unclaimed >= size)) {
+    const std::size_t first = backlog->next_unclaimed;
     std::size_t end = first + 1;
     while (end < size && requests[end].key == requests[first].key) ++end;
-    backlog->next = end;
+    backlog->next_unclaimed = end;
     if (backlog->done[first]) continue;
     for (std::size_t i = first; i < end; ++i) {
       if (auto failure = Retry(requests[i], limit)) return failure;

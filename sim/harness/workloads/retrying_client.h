@@ -23,8 +23,8 @@ using RequestList = std::function<std::vector<FinalRequest>(Client*)>;
 // How far the clients that share a RequestList have got. One client makes all
 // consecutive requests with the same key.
 struct SharedRequestQueue {
-  std::size_t next = 0;      // no client has begun this request
-  std::vector<bool> done{};  // by request
+  std::size_t next_unclaimed = 0;  // no client has begun this request
+  std::vector<bool> done{};        // by request
 };
 
 // Every function may yield, and must run on a fiber of `runtime`.
@@ -42,12 +42,12 @@ class RetryingClient {
       : runtime_(*runtime), client_(*client) {}
 
   // Pauses, prepares the store, and tries a first request.
-  absl::Status Prepare(Request request);
+  absl::Status Prepare(RequestKind request);
   // Makes the request of `kind` `calls` times, for at most 60 s.
   NodeSample Sample(const NodeSample& kind, int calls, Nanos pause);
 
   // These retry each request, and return the first that never succeeds.
-  std::optional<Failure> Ping(Request request, RetryLimit limit);
+  std::optional<Failure> Ping(RequestKind request, RetryLimit limit);
   std::optional<Failure> WriteMarkerKeys(NodeId node, RetryLimit limit);
   // Takes requests from `backlog`. Leaves the rest to others if more than half
   // of them remain after `time`.
@@ -57,7 +57,7 @@ class RetryingClient {
 
   const Client& client() const { return client_; }
   // How many requests have returned, recorded or not.
-  std::uint64_t progress() const { return progress_; }
+  std::uint64_t completed_requests() const { return completed_requests_; }
 
  private:
   std::optional<Failure> Retry(const FinalRequest& request, RetryLimit limit);
@@ -65,7 +65,7 @@ class RetryingClient {
 
   NodeRuntime& runtime_;
   Client& client_;
-  std::uint64_t progress_ = 0;
+  std::uint64_t completed_requests_ = 0;
 };
 
 }  // namespace wringer::sim

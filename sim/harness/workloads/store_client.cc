@@ -22,10 +22,10 @@ constexpr std::uint64_t kSlowTransactionEvery = 3;
 constexpr std::uint64_t kListLengths[] = {8, 2, 32, 4};
 // Each further client costs the start of a process, and saves less time.
 constexpr std::uint32_t kMaxFinalClients = 8;
-constexpr std::int64_t kFirstBalance = 100;
+constexpr std::int64_t kInitialBalance = 100;
 constexpr char kPingKey[] = "ready";
 
-std::string Account(std::uint64_t number) {
+std::string AccountKey(std::uint64_t number) {
   return absl::StrCat("account", number);
 }
 
@@ -47,15 +47,16 @@ class StoreClient final : public Client {
 
   absl::Status Prepare() override { return store_.Prepare(); }
   void Execute(const Operation& op) override;
-  void Finish() override { collections_.CatchUp(); }
-  absl::Status Ping(Request request) override {
-    return request == Request::kGet ? PingRead() : PingWrite();
+  void Finish() override { collections_.ReadRestOfLog(); }
+  absl::Status Ping(RequestKind request) override {
+    return request == RequestKind::kGet ? PingRead() : PingWrite();
   }
   std::vector<FinalRequest> WritesViaNode(NodeId node) override;
-  absl::Status Repeat(Request request, const std::string& key) override;
+  absl::Status RepeatRequest(RequestKind request,
+                             const std::string& key) override;
   std::vector<FinalRequest> FinalReads(StringMap<std::string>* values) override;
   std::vector<FinalRequest> FinalWrites() override;
-  std::vector<FinalRequest> ServiceCheck(
+  std::vector<FinalRequest> ServiceCheckRequests(
       StringMap<std::string>* values) override;
   NodeId LastServer() const override { return store_.server(); }
 
@@ -72,15 +73,15 @@ class StoreClient final : public Client {
   absl::Status Put(const std::string& key);
   absl::Status CompareAndSet(const std::string& key);
   absl::Status Delete(const std::string& key);
-  void UseShortLivedKey();
+  void PutOrDeleteShortLivedKey();
   // Records a failure of the operation, and returns `status`.
   absl::Status RecordIfFailed(reports::OpIndex op, const absl::Status& status);
   ListTransaction NewTransaction();
   std::string NextList(std::uint64_t slot, bool appends);
-  void UseLists();
+  void RunListTransaction();
   void Transfer();
   ListTransaction ReadAccounts();
-  FinalRequest WriteOf(Request request, const std::string& key);
+  FinalRequest FinalWriteRequest(RequestKind request, const std::string& key);
   absl::Status CommitFinalRead(ListTransaction txn);
   absl::Status AppendUnrecorded(const std::string& key);
 
@@ -91,7 +92,7 @@ class StoreClient final : public Client {
   Store& store_;
   const NodeId id_;
   NodeRuntime& runtime_;
-  Generator& generator_;
+  OperationGenerator& generator_;
   RandomStream& random_;
   CollectionClient collections_;
 };
@@ -108,13 +109,13 @@ StoreClient::StoreClient(Testbed* testbed, CallRecorder* calls,
       runtime_(*testbed->world.node(context.machine)),
       generator_(*context.generator),
       random_(*context.random),
-      collections_({.calls = calls,
+      collections_({.call_recorder = calls,
                     .store = store,
                     .runtime = &runtime_,
                     .random = &random_,
                     .lock = &state->lock,
                     .client = id_,
-                    .max_hold = workload_.timeout}) {}
+                    .max_lock_hold_time = workload_.timeout}) {}
 
 absl::Status StoreClient::PingRead() {
   const MixSpec& mix = workload_.mix;
@@ -143,9 +144,9 @@ absl::Status StoreClient::AppendUnrecorded(const std::string& key) {
 absl::Status StoreClient::RecordIfFailed(reports::OpIndex op,
                                          const absl::Status& status) {
   if (HadNoEffect(status)) {
-    calls_.Failed(op, store_.server(), status.message());
+    calls_.EndAsFailed(op, store_.server(), status.message());
   } else if (!status.ok()) {
-    calls_.Abandoned(op, status.message());
+    calls_.EndAsAbandoned(op, status.message());
   }
   return status;
 }
@@ -156,14 +157,14 @@ absl::StatusOr<std::string> StoreClient::Get(const std::string& key,
   if (local) calls_.NoteLocalRead(op);
   absl::StatusOr<std::string> value = store_.Get(key, local);
   if (RecordIfFailed(op, value.status()).ok())
-    calls_.Read(op, store_.server(), *value);
+    calls_.EndRead(op, store_.server(), *value);
   return value;
 }
 
 absl::Status StoreClient::Put(const std::string& key) {
   const auto op = calls_.Begin(id_, OpKind::kPut, key);
   WR_RETURN_IF_ERROR(RecordIfFailed(op, store_.Put(key, calls_.ValueOf(op))));
-  calls_.Written(op, store_.server());
+  calls_.EndWrite(op, store_.server());
   return absl::OkStatus();
 }
 
@@ -176,63 +177,64 @@ absl::Status StoreClient::CompareAndSet(const std::string& key) {
       store_.CompareAndSet(key, *old, calls_.ValueOf(op));
   WR_RETURN_IF_ERROR(RecordIfFailed(
       op, set.ok() && !*set ? NoEffect(kConflictError) : set.status()));
-  calls_.Written(op, store_.server());
+  calls_.EndWrite(op, store_.server());
   return absl::OkStatus();
 }
 
 absl::Status StoreClient::Delete(const std::string& key) {
   const auto op = calls_.Begin(id_, OpKind::kDelete, key);
   WR_RETURN_IF_ERROR(RecordIfFailed(op, store_.Delete(key)));
-  calls_.Written(op, store_.server());
+  calls_.EndWrite(op, store_.server());
   return absl::OkStatus();
 }
 
 // One client at a time has the key, and nobody gets it again after an error. So
 // a read that finds nothing has certainly seen the latest delete.
-void StoreClient::UseShortLivedKey() {
+void StoreClient::PutOrDeleteShortLivedKey() {
   const auto take = [](std::deque<std::string>* keys) {
     std::string key = std::move(keys->front());
     keys->pop_front();
     return key;
   };
-  if (state_.to_delete.size() > random_.Below(kMaxKeysToDelete)) {
-    const std::string key = take(&state_.to_delete);
+  if (state_.keys_to_delete.size() > random_.Below(kMaxKeysToDelete)) {
+    const std::string key = take(&state_.keys_to_delete);
     // Half of the keys stay deleted, so that the final reads see if they
     // return.
     if (Delete(key).ok() && random_.Below(2) == 0)
-      state_.deleted.push_back(key);
+      state_.deleted_keys.push_back(key);
     return;
   }
-  const bool reuses = !state_.deleted.empty();
+  const bool reuses = !state_.deleted_keys.empty();
   const std::string key =
-      reuses ? take(&state_.deleted) : absl::StrCat("d", ++state_.delete_keys);
-  state_.registers.insert(key);
+      reuses ? take(&state_.deleted_keys)
+             : absl::StrCat("d", ++state_.short_lived_key_count);
+  state_.register_keys.insert(key);
   if (reuses && !Get(key, /*local=*/false).ok()) return;
-  if (Put(key).ok()) state_.to_delete.push_back(key);
+  if (Put(key).ok()) state_.keys_to_delete.push_back(key);
 }
 
 // A put would soon overwrite the loss of a compare-and-set on a key of the
 // load.
 bool StoreClient::UseKeptRegisterForCas() {
-  constexpr std::uint64_t kEvery = Generator::kKeptKeyInterval;
+  constexpr std::uint64_t kEvery = OperationGenerator::kKeptKeyInterval;
   if (workload_.mix.put == 0 || AfterLoad() ||
       ++state_.compare_and_sets % kEvery != 0) {
     return false;
   }
   const std::string key = absl::StrCat("c", state_.compare_and_sets / kEvery);
-  state_.registers.insert(key);
+  state_.register_keys.insert(key);
   if (Put(key).ok()) CompareAndSet(key).IgnoreError();
   return true;
 }
 
 void StoreClient::UseRegister(ScriptKind kind) {
-  if (kind == ScriptKind::kDelete) return UseShortLivedKey();
+  if (kind == ScriptKind::kDelete) return PutOrDeleteShortLivedKey();
   if (kind == ScriptKind::kCas && UseKeptRegisterForCas()) return;
   constexpr const char* kPrefixes[] = {"k", "w", "f"};  // by RegisterKey::Kind
   const RegisterKey next = generator_.NextRegister(kind, AfterLoad(), &random_);
   const std::string key =
       absl::StrCat(kPrefixes[std::size_t(next.kind)], next.number);
-  state_.registers.insert(key);
+  state_.register_keys.insert(key);
   if (kind == ScriptKind::kGet) {
     Get(key, workload_.levels.read.kind == ReadLevelSpec::Kind::kLocal)
         .IgnoreError();
@@ -244,7 +246,8 @@ void StoreClient::UseRegister(ScriptKind kind) {
 // ---- transactions ----
 
 ListTransaction StoreClient::NewTransaction() {
-  return {&calls_, &testbed_.assertions, &store_, &state_.order, id_};
+  return {&calls_, &testbed_.assertions, &store_, &state_.list_predecessors,
+          id_};
 }
 
 std::string StoreClient::NextList(std::uint64_t slot, bool appends) {
@@ -257,19 +260,19 @@ std::string StoreClient::NextList(std::uint64_t slot, bool appends) {
   list.appends += appends;
   const std::string key =
       absl::StrCat("list", list.generation * workload_.keys.count + slot);
-  state_.lists.insert(key);
+  state_.list_keys.insert(key);
   return key;
 }
 
 // All transactions use their slots in ascending order, so none can deadlock.
-void StoreClient::UseLists() {
+void StoreClient::RunListTransaction() {
   std::set<std::uint64_t> numbers;
   for (std::int64_t left = random_.Between(2, 4); left > 0; --left) {
     numbers.insert(random_.Below(workload_.keys.count));
   }
   // If all transactions took equally long, none would span several others.
   // One that spanned many would make them queue up behind its locks.
-  const Nanos think = workload_.pace.think.high;
+  const Nanos think = workload_.pace.think_time.high;
   const Nanos max_pause =
       random_.Below(kSlowTransactionEvery) == 0
           ? std::min(think / 2, 3 * think / workload_.unpinned_clients())
@@ -295,55 +298,59 @@ void StoreClient::Transfer() {
   const std::uint64_t low = random_.Below(high);
   const std::int64_t wanted = random_.Between(0, 20) - 10;
   ListTransaction txn = NewTransaction();
-  const std::int64_t of_low = txn.Read(Account(low), kFirstBalance);
-  const std::int64_t of_high = txn.Read(Account(high), kFirstBalance);
+  const std::int64_t of_low = txn.Read(AccountKey(low), kInitialBalance);
+  const std::int64_t of_high = txn.Read(AccountKey(high), kInitialBalance);
   const std::int64_t amount = std::min(std::max(wanted, -of_high), of_low);
-  txn.Append(Account(low), of_low - amount);
-  txn.Append(Account(high), of_high + amount);
+  txn.Append(AccountKey(low), of_low - amount);
+  txn.Append(AccountKey(high), of_high + amount);
   txn.Commit().IgnoreError();
 }
 
 ListTransaction StoreClient::ReadAccounts() {
   ListTransaction txn = NewTransaction();
   for (std::uint32_t i = 0; i < workload_.accounts; ++i) {
-    txn.Read(Account(i), kFirstBalance);
+    txn.Read(AccountKey(i), kInitialBalance);
   }
-  txn.ExpectSum(kFirstBalance * workload_.accounts);
+  txn.ExpectSum(kInitialBalance * workload_.accounts);
   return txn;
 }
 
 void StoreClient::Execute(const Operation& op) {
   if (op.type == DataType::kRegister) return UseRegister(op.kind);
-  if (op.kind == ScriptKind::kMulti) return UseLists();
+  if (op.kind == ScriptKind::kMulti) return RunListTransaction();
   if (op.kind == ScriptKind::kTransfer) return Transfer();
-  collections_.Use(
+  collections_.RunOperation(
       op.type, /*writes=*/op.kind == ScriptKind::kPut,
       AfterLoad() ? reports::Phase::kRecovery : reports::Phase::kLoad);
 }
 
 // ---- after the load ----
 
-absl::Status StoreClient::Repeat(Request request, const std::string& key) {
+absl::Status StoreClient::RepeatRequest(RequestKind request,
+                                        const std::string& key) {
   for (const WeightedType& one : CollectionsOf(workload_.mix)) {
     if (key == reports::DataTypeName(one.type))
       return collections_.PingRead(one.type, key);
   }
-  if (request < Request::kGet) return WriteOf(request, key).send();
-  if (request != Request::kTransaction) return store_.Get(key, false).status();
+  if (request < RequestKind::kGet)
+    return FinalWriteRequest(request, key).send();
+  if (request != RequestKind::kTransaction)
+    return store_.Get(key, false).status();
   WR_RETURN_IF_ERROR(store_.Begin());
   for (std::uint32_t i = 0; i < (key.empty() ? workload_.accounts : 1); ++i) {
     WR_RETURN_IF_ERROR(
-        store_.Get(key.empty() ? Account(i) : key, false).status());
+        store_.Get(key.empty() ? AccountKey(i) : key, false).status());
   }
   return store_.Commit();
 }
 
-FinalRequest StoreClient::WriteOf(Request request, const std::string& key) {
-  state_.registers.insert(key);
+FinalRequest StoreClient::FinalWriteRequest(RequestKind request,
+                                            const std::string& key) {
+  state_.register_keys.insert(key);
   return {request, key, [=, this] {
-            return request == Request::kPut   ? Put(key)
-                   : request == Request::kCas ? CompareAndSet(key)
-                                              : Delete(key);
+            return request == RequestKind::kPut   ? Put(key)
+                   : request == RequestKind::kCas ? CompareAndSet(key)
+                                                  : Delete(key);
           }};
 }
 
@@ -357,9 +364,11 @@ std::vector<FinalRequest> StoreClient::WritesViaNode(NodeId node) {
   };
   std::vector<FinalRequest> writes;
   for (int i = 0; i < kKeys; ++i)
-    writes.push_back(WriteOf(Request::kPut, key(i)));
-  if (mix.cas > 0) writes.push_back(WriteOf(Request::kCas, key(0)));
-  if (mix.del > 0) writes.push_back(WriteOf(Request::kDelete, key(1)));
+    writes.push_back(FinalWriteRequest(RequestKind::kPut, key(i)));
+  if (mix.cas > 0)
+    writes.push_back(FinalWriteRequest(RequestKind::kCas, key(0)));
+  if (mix.del > 0)
+    writes.push_back(FinalWriteRequest(RequestKind::kDelete, key(1)));
   return writes;
 }
 
@@ -367,7 +376,7 @@ std::vector<FinalRequest> StoreClient::WritesViaNode(NodeId node) {
 absl::Status StoreClient::CommitFinalRead(ListTransaction txn) {
   WR_RETURN_IF_ERROR(txn.Commit());
   for (const reports::TxnAccess& access : txn.accesses()) {
-    testbed_.result.txn_versions[access.key] = access.seen;
+    testbed_.result.txn_versions[access.key] = access.observed_tag;
   }
   return absl::OkStatus();
 }
@@ -375,29 +384,29 @@ absl::Status StoreClient::CommitFinalRead(ListTransaction txn) {
 std::vector<FinalRequest> StoreClient::FinalReads(
     StringMap<std::string>* values) {
   std::vector<FinalRequest> reads;
-  for (const std::string& key : state_.registers) {
+  for (const std::string& key : state_.register_keys) {
     const auto read = [=, this] {
       const absl::StatusOr<std::string> value = Get(key, /*local=*/false);
       if (value.ok()) (*values)[key] = *value;
       return value.status();
     };
-    reads.push_back({Request::kGet, key, read});
+    reads.push_back({RequestKind::kGet, key, read});
   }
-  for (const std::string& key : state_.lists) {
+  for (const std::string& key : state_.list_keys) {
     const auto read = [=, this] {
       ListTransaction txn = NewTransaction();
       txn.Read(key, 0);
       return CommitFinalRead(std::move(txn));
     };
-    reads.push_back({Request::kTransaction, key, read});
+    reads.push_back({RequestKind::kTransaction, key, read});
   }
   for (const WeightedType& one : CollectionsOf(workload_.mix)) {
-    reads.push_back({Request::kGet,
+    reads.push_back({RequestKind::kGet,
                      std::string(reports::DataTypeName(one.type)),
                      [=, this] { return collections_.FinalRead(one.type); }});
   }
   if (workload_.mix.transfer > 0) {
-    reads.push_back({Request::kTransaction, "",
+    reads.push_back({RequestKind::kTransaction, "",
                      [this] { return CommitFinalRead(ReadAccounts()); }});
   }
   return reads;
@@ -405,16 +414,16 @@ std::vector<FinalRequest> StoreClient::FinalReads(
 
 // The write waits for a failover. The reads then show whether the new leader
 // has the data, which FinalWrites would overwrite.
-std::vector<FinalRequest> StoreClient::ServiceCheck(
+std::vector<FinalRequest> StoreClient::ServiceCheckRequests(
     StringMap<std::string>* values) {
   std::vector<FinalRequest> requests = FinalReads(values);
-  const Request first =
-      HasWrites(workload_.mix) ? Request::kPut : Request::kGet;
+  const RequestKind first =
+      HasWrites(workload_.mix) ? RequestKind::kPut : RequestKind::kGet;
   requests.insert(requests.begin(),
                   {first, "", [=, this] { return Ping(first); }});
   if (workload_.mix.del > 0) {
     requests.push_back(
-        {Request::kDelete, "", [this] { return store_.Delete(kPingKey); }});
+        {RequestKind::kDelete, "", [this] { return store_.Delete(kPingKey); }});
   }
   return requests;
 }
@@ -423,30 +432,31 @@ std::vector<FinalRequest> StoreClient::FinalWrites() {
   std::vector<FinalRequest> requests;
   // Nobody else writes now, so even a compare-and-set must succeed. The last
   // read lets the checkers see whether the writes took effect.
-  for (const std::string& key : state_.registers) {
+  for (const std::string& key : state_.register_keys) {
     if (workload_.mix.put == 0 || key[0] != 'k') continue;
-    requests.push_back(WriteOf(Request::kPut, key));
-    if (workload_.mix.cas > 0) requests.push_back(WriteOf(Request::kCas, key));
-    requests.push_back({Request::kGet, key, [=, this] {
+    requests.push_back(FinalWriteRequest(RequestKind::kPut, key));
+    if (workload_.mix.cas > 0)
+      requests.push_back(FinalWriteRequest(RequestKind::kCas, key));
+    requests.push_back({RequestKind::kGet, key, [=, this] {
                           return Get(key, /*local=*/false).status();
                         }});
   }
   if (workload_.mix.del > 0) {
-    requests.push_back(WriteOf(Request::kPut, "d0"));
-    requests.push_back(WriteOf(Request::kDelete, "d0"));
+    requests.push_back(FinalWriteRequest(RequestKind::kPut, "d0"));
+    requests.push_back(FinalWriteRequest(RequestKind::kDelete, "d0"));
   }
   for (const WeightedType& one : CollectionsOf(workload_.mix)) {
     requests.push_back(
-        {Request::kPut, std::string(reports::DataTypeName(one.type)),
+        {RequestKind::kPut, std::string(reports::DataTypeName(one.type)),
          [=, this] { return collections_.FinalWrite(one.type); }});
   }
   // These appends are not recorded, because the final versions are fixed.
-  StringSet lists = state_.lists;
+  StringSet lists = state_.list_keys;
   for (std::uint32_t i = 0; i < workload_.accounts; ++i) {
-    if (workload_.mix.transfer > 0) lists.insert(Account(i));
+    if (workload_.mix.transfer > 0) lists.insert(AccountKey(i));
   }
   for (const std::string& key : lists) {
-    requests.push_back({Request::kTransaction, key,
+    requests.push_back({RequestKind::kTransaction, key,
                         [=, this] { return AppendUnrecorded(key); }});
   }
   return requests;
@@ -462,16 +472,16 @@ WorkloadPlan StorePlanOf(const Scenario& scenario) {
       scenario.workload.levels.read.kind != ReadLevelSpec::Kind::kLocal &&
       scenario.expect.consistency.value_or(Consistency::kLinearizable) ==
           Consistency::kLinearizable;
-  WorkloadPlan plan{
-      .mix = {{DataType::kRegister, {kGet}, mix.get},
-              {DataType::kRegister, {kPut}, mix.put},
-              {DataType::kRegister, {kCas}, mix.cas},
-              {DataType::kListTxns, {kMulti}, mix.multi},
-              {DataType::kListTxns, {kTransfer}, mix.transfer}},
-      .pings = {Request::kGet},
-      .idle_time = scenario.run.settle,
-      .has_fresh_reads = has_fresh_reads,
-      .final_clients = std::min(scenario.workload.clients, kMaxFinalClients)};
+  WorkloadPlan plan{.mix = {{DataType::kRegister, {kGet}, mix.get},
+                            {DataType::kRegister, {kPut}, mix.put},
+                            {DataType::kRegister, {kCas}, mix.cas},
+                            {DataType::kListTxns, {kMulti}, mix.multi},
+                            {DataType::kListTxns, {kTransfer}, mix.transfer}},
+                    .pings = {RequestKind::kGet},
+                    .idle_time = scenario.run.settle,
+                    .has_fresh_reads = has_fresh_reads,
+                    .max_final_clients =
+                        std::min(scenario.workload.clients, kMaxFinalClients)};
   // A read of the set returns all elements, so reads are the rarer operation.
   // With this ratio, a queue always has elements that a fault could lose.
   const std::vector<WeightedType> collections = CollectionsOf(mix);
@@ -483,14 +493,14 @@ WorkloadPlan StorePlanOf(const Scenario& scenario) {
                         weight});
   }
   plan.mix.push_back({DataType::kRegister, {kDelete}, mix.del});
-  if (HasWrites(mix)) plan.pings.push_back(Request::kPut);
+  if (HasWrites(mix)) plan.pings.push_back(RequestKind::kPut);
   return plan;
 }
 
 StoreClients::StoreClients(Testbed* testbed, CallRecorder* calls)
-    : run_(testbed), recorder_(calls) {
+    : testbed_(testbed), recorder_(calls) {
   const Scenario& scenario = testbed->scenario;
-  RandomStream random(testbed->world.seed(), Purpose("workload.lists"));
+  RandomStream random(testbed->world.seed(), PurposeId("workload.lists"));
   state_.max_list_length = kListLengths[random.Below(std::size(kListLengths))];
   testbed->result.history.requirements().fresh_reads =
       !CollectionsOf(scenario.workload.mix).empty() &&
@@ -501,7 +511,7 @@ StoreClients::StoreClients(Testbed* testbed, CallRecorder* calls)
 void StoreClients::Launch(const Context& context,
                           std::function<void(Client*)> body) {
   StartClient(context.machine, context.servers, [=, this](Store* store) {
-    StoreClient client(run_, recorder_, &state_, context, store);
+    StoreClient client(testbed_, recorder_, &state_, context, store);
     body(&client);
   });
 }

@@ -35,15 +35,15 @@ class StoreClients : public ClientProcesses {
  public:
   // What the clients of a run share.
   struct State {
-    StringSet registers;  // the keys that were used
-    StringSet lists;
-    ListOrder order;
+    StringSet register_keys;  // the keys that were used
+    StringSet list_keys;
+    ListPredecessors list_predecessors;
     std::uint64_t compare_and_sets = 0;
     // Keys of the delete workload that no client is using, with and without a
     // value.
-    std::deque<std::string> to_delete;
-    std::deque<std::string> deleted;
-    std::uint64_t delete_keys = 0;
+    std::deque<std::string> keys_to_delete;
+    std::deque<std::string> deleted_keys;
+    std::uint64_t short_lived_key_count = 0;
     struct ListSlot {
       std::uint64_t generation = 0;
       std::uint64_t appends = 0;
@@ -66,7 +66,7 @@ class StoreClients : public ClientProcesses {
                            std::function<void(Store*)> body) = 0;
 
  private:
-  Testbed* const run_;
+  Testbed* const testbed_;
   CallRecorder* const recorder_;
   State state_;
 };

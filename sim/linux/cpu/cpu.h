@@ -106,7 +106,7 @@ class Registers {
 
   // ---- at the entry of a syscall, or at its exit ----
   // The result may share its register with an argument.
-  long call() const;
+  long syscall_number() const;
   Arguments arguments() const;
   void SetArguments(const Arguments& arguments);
   // The kernel executes this syscall instead; with -1, none.
@@ -138,7 +138,7 @@ class Registers {
                                                   WordReader read_word);
 
  private:
-  friend class Emulator;
+  friend class InstructionEmulator;
   RawRegisters raw_{};
 };
 
@@ -164,22 +164,22 @@ std::optional<std::uint64_t> BreakpointOf(const siginfo_t& info,
                                           std::uint64_t pc);
 // False if a single step over the first instruction would be visible to the
 // guest.
-bool CanStep(Slice code);
+bool CanSingleStep(Slice code);
 // True if it adds to a 64-bit word in memory, and copies nothing of that word
 // to a register.
-bool IsIncrement(Slice code);
+bool IsMemoryIncrement(Slice code);
 // A function that returns 32 bits from the getrandom syscall, for
 // host/random_device.h. Empty if none is needed.
 std::span<const std::uint64_t> GetrandomStubCode();
 
 // Executes the instructions that would tell a guest about the host. They raise
 // SIGSEGV after PR_SET_TSC and SyscallsAfterExec.
-class Emulator {
+class InstructionEmulator {
  public:
   enum class Kind : std::uint8_t {
     kOther,  // the guest has a fault of its own
-    kClock,
-    kIdentification,
+    kClockRead,
+    kCpuIdentification,
   };
   // `code` is at the pc. `read_clock` gives the guest's monotonic time.
   static Kind Execute(Slice code, absl::FunctionRef<Nanos()> read_clock,

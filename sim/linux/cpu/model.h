@@ -19,7 +19,7 @@ inline constexpr char kImageArchitecture[] = "amd64";
 #endif
 
 // "Simulated CPU @ 3.00GHz", or the name of the real one if guests can see it.
-std::string VisibleName();
+std::string VisibleModelName();
 // The CPU features that libraries use to select code paths, sorted.
 std::vector<std::string> VisibleFeatures();
 // The guests' /proc/cpuinfo. It always describes the simulated CPU.

@@ -39,23 +39,23 @@ void GuestDebugger::AfterEvent(const EventRecord& event) {
 bool GuestDebugger::StopsAtHalt(NodeId node, Nanos at) const {
   if (!options_.stops_at_halt || stopped_ || !IsSelectedNode(node))
     return false;
-  return options_.first_halt <= 0 ||
+  return options_.ignore_halts_before <= 0 ||
          (testbed_.driver != nullptr && testbed_.driver->started() &&
-          at >= testbed_.result.load_began + options_.first_halt);
+          at >= testbed_.result.load_began + options_.ignore_halts_before);
 }
 
 void GuestDebugger::DiscardDump(NodeId node) {
-  const auto death = last_death_.extract(node);
+  const auto death = last_dead_process_.extract(node);
   if (death.empty()) return;
   std::remove(death.mapped().dump.core_file.c_str());
   std::remove(death.mapped().dump.stacks_file.c_str());
 }
 
 // A wrapper script exits after its server, and has done less work.
-void GuestDebugger::OnDying(const guest::DyingProcess& process) {
+void GuestDebugger::OnProcessDying(const guest::DyingProcess& process) {
   if (!StopsAtHalt(process.node, process.at + kMaxTimeToHalt)) return;
-  const auto last = last_death_.find(process.node);
-  if (last != last_death_.end() && !process.crashes &&
+  const auto last = last_dead_process_.find(process.node);
+  if (last != last_dead_process_.end() && !process.crashes &&
       process.at - last->second.at < kMaxTimeToHalt &&
       (last->second.crashed || process.cpu_time < last->second.cpu_time)) {
     return;
@@ -63,8 +63,8 @@ void GuestDebugger::OnDying(const guest::DyingProcess& process) {
   DiscardDump(process.node);
   auto dump = process.dump(options_.dump_directory);
   if (!dump.ok()) return status_.Update(dump.status());
-  last_death_[process.node] = {process.at, process.crashes, process.cpu_time,
-                               *std::move(dump)};
+  last_dead_process_[process.node] = {process.at, process.crashes,
+                                      process.cpu_time, *std::move(dump)};
 }
 
 void GuestDebugger::OnHalt(const Halt& halt) {
@@ -72,11 +72,12 @@ void GuestDebugger::OnHalt(const Halt& halt) {
 }
 
 absl::StatusOr<StoppedNode> GuestDebugger::DumpNode(NodeId node) {
-  const bool down = !guests_.Up(node);
+  const bool down = !guests_.IsUp(node);
   if (down) WR_RETURN_IF_ERROR(guests_.StartIdle(node));
   WR_ASSIGN_OR_RETURN(std::vector<guest::ProcessDump> dumps,
-                      guests_.Dump(node, options_.dump_directory));
-  if (const auto death = last_death_.find(node); death != last_death_.end())
+                      guests_.DumpProcesses(node, options_.dump_directory));
+  if (const auto death = last_dead_process_.find(node);
+      death != last_dead_process_.end())
     dumps.insert(dumps.begin(), death->second.dump);
   StoppedNode stopped{node, guests_.HostPid(node), guests_.Environment(node)};
   stopped.down = down;
@@ -92,10 +93,11 @@ void GuestDebugger::Stop(const Halt* halt) {
   const World& world = testbed_.world;
   const bool booting =
       testbed_.driver == nullptr || !testbed_.driver->started();
-  StoppedRun run{.moment = absl::StrCat("at ", TimeText(world.scenario_now()),
-                                        booting ? " s of the boot" : " s",
-                                        " (event ", world.events_run(), ")"),
-                 .halt = halt != nullptr ? halt->Text() : ""};
+  StoppedRun run{
+      .time_description = absl::StrCat("at ", TimeText(world.scenario_now()),
+                                       booting ? " s of the boot" : " s",
+                                       " (event ", world.events_run(), ")"),
+      .halt_description = halt != nullptr ? halt->Text() : ""};
   // A shell may change the node's files, so the run must not go on.
   testbed_.loop.StopNow(RunEnd::kStopped);
   std::vector<NodeId> nodes;
@@ -105,7 +107,7 @@ void GuestDebugger::Stop(const Halt* halt) {
   }
   if (halt != nullptr) nodes = {halt->node};
   const NodeId first = nodes.front();
-  std::erase_if(nodes, [this](NodeId node) { return !guests_.Up(node); });
+  std::erase_if(nodes, [this](NodeId node) { return !guests_.IsUp(node); });
   if (nodes.empty()) nodes = {first};
   for (const NodeId node : nodes) {
     absl::StatusOr<StoppedNode> stopped = DumpNode(node);

@@ -20,7 +20,7 @@ class GuestDebugger final : private WorldObserver {
                 guest::Guests* guests, SimNetwork* network);
 
   // Dumps the process if its death may lead to the halt that stops the run.
-  void OnDying(const guest::DyingProcess& process);
+  void OnProcessDying(const guest::DyingProcess& process);
   // Call it when the node's program starts again.
   void DiscardDump(NodeId node);
   // Call it before the node is killed.
@@ -50,7 +50,7 @@ class GuestDebugger final : private WorldObserver {
   Testbed& testbed_;
   guest::Guests& guests_;
   std::optional<guest::PacketCapture> capture_;
-  std::map<NodeId, DeadProcess> last_death_;
+  std::map<NodeId, DeadProcess> last_dead_process_;
   bool stopped_ = false;
   absl::Status status_;
 };

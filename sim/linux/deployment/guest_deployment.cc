@@ -40,13 +40,13 @@ std::vector<std::string> PrintableFrames(std::vector<std::string> stack) {
 }
 
 bool MayHang(const LivenessFacts& facts) {
-  return !facts.unserved.empty() || !facts.unready.empty() ||
+  return !facts.unserved_requests.empty() || !facts.unready_nodes.empty() ||
          !facts.start_failure.empty();
 }
 
 void TraceFileCall(Testbed* testbed, NodeId node, Slice call, Slice file) {
   env::Trace* const trace = testbed->trace.ForNode(node);
-  if (!trace->on(env::Component::kDisk)) return;
+  if (!trace->enabled(env::Component::kDisk)) return;
   trace->Log(env::Component::kDisk, kFileSyscallTraceEvent,
              absl::StrCat(call, " ", file));
 }
@@ -55,7 +55,7 @@ void TraceFileCall(Testbed* testbed, NodeId node, Slice call, Slice file) {
 
 GuestDeployment::GuestDeployment(Testbed* testbed)
     : BlackBox(testbed),
-      run_options_(testbed->options.own.As<GuestRunOptions>()) {}
+      run_options_(testbed->options.system_options.As<GuestRunOptions>()) {}
 
 absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
                                            guest::GuestOptions options) {
@@ -66,15 +66,17 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
   options.on_crash = [this](const auto& crash) { OnCrash(crash); };
   options.on_write = [this](const auto& write) { OnWrite(write); };
   options.on_disk_error = [this](const auto& error) { OnDiskError(error); };
-  options.on_dying = [this](const auto& one) { debugger_->OnDying(one); };
+  options.on_dying = [this](const auto& one) {
+    debugger_->OnProcessDying(one);
+  };
   options.on_disk_trigger = [this](const guest::DiskTriggerEvent& moment) {
     if (moment.kind == guest::DiskTriggerEvent::Kind::kSyncBegins) {
-      Trigger(FaultEvent::kDiskSync, moment.node);
+      TriggerFaults(FaultEvent::kDiskSync, moment.node);
     } else {
       TraceFileCall(&testbed(), moment.node, "rename to",
                     absl::StripPrefix(moment.path, "/"));
     }
-    Trigger(FaultEvent::kDiskChange, moment.node);
+    TriggerFaults(FaultEvent::kDiskChange, moment.node);
   };
   WatchForTriggers(&options);
   options.parks_go_monitor = scenario().run.park_go_monitor;
@@ -82,7 +84,7 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
   options.crash_directory = run_options_.output_directory;
   options.out_of_time = testbed().options.out_of_time;
   options.on_out_of_time = [this] { loop().StopNow(RunEnd::kWallLimit); };
-  WR_RETURN_IF_ERROR(guest::CheckMachine());
+  WR_RETURN_IF_ERROR(guest::CheckHostCanRunGuests());
   WR_ASSIGN_OR_RETURN(
       guests_,
       guest::Guests::Create(&network(), std::move(nodes), std::move(options)));
@@ -91,12 +93,12 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
 }
 
 void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
-  for (const FaultSpec& fault : testbed().plan) {
+  for (const FaultSpec& fault : testbed().fault_plan) {
     if (fault.trigger.kind == FaultTrigger::Kind::kFunction) {
-      unknown_functions_.insert(fault.trigger.text);
+      unmatched_function_patterns_.insert(fault.trigger.text);
     }
   }
-  if (WantsSites() || testbed().options.trace_sink) {
+  if (NeedsSyscallSites() || testbed().options.trace_sink) {
     options->on_site = [this](const guest::SiteEvent& site) {
       const bool prints = site.file == guest::kOutputFile;
       if (!IsSocket(site.file) && !prints) {
@@ -104,24 +106,25 @@ void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
                       site.file + (site.truncates ? kTruncateSuffix : ""));
       }
       if (IsDriver(site.node)) return false;
-      const auto release = [this, node = site.node, ticket = site.ticket] {
-        guests_->Release(node, ticket);
+      const auto release = [this, node = site.node, ticket = site.hold_id] {
+        guests_->ReleaseHeldThread(node, ticket);
       };
       if (!prints)
-        return OnSite(site.node, site.call, site.file, site.at, release);
+        return OnSyscallSite(site.node, site.call, site.file, site.at, release);
       FaultDriver* const driver = testbed().driver;
       return driver != nullptr &&
              driver->OnOutput(site.text, site.node, site.at, release);
     };
   }
-  if (unknown_functions_.empty()) return;
+  if (unmatched_function_patterns_.empty()) return;
   options->on_function = [this](const auto& entry) {
-    return OnFunction(entry);
+    return OnFunctionEntry(entry);
   };
   options->watches_function = [this](Slice name) {
-    std::erase_if(unknown_functions_, [name](const std::string& pattern) {
-      return MatchesPattern(name, pattern);
-    });
+    std::erase_if(unmatched_function_patterns_,
+                  [name](const std::string& pattern) {
+                    return MatchesPattern(name, pattern);
+                  });
     return testbed().driver != nullptr &&
            testbed().driver->WaitsForFunction(name);
   };
@@ -131,25 +134,25 @@ void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
 
 bool GuestDeployment::Up(NodeId node) const {
   if (IsClient(node)) return BlackBox::Up(node);
-  return guests_ != nullptr && guests_->Up(node);
+  return guests_ != nullptr && guests_->IsUp(node);
 }
 
 bool GuestDeployment::Paused(NodeId node) const {
-  return IsClient(node) ? BlackBox::Paused(node) : guests_->Paused(node);
+  return IsClient(node) ? BlackBox::Paused(node) : guests_->IsPaused(node);
 }
 
 bool GuestDeployment::AwaitsRestart() const {
-  return absl::c_any_of(got_disk_error_,
+  return absl::c_any_of(nodes_with_disk_error_,
                         [this](NodeId node) { return !Up(node); });
 }
 
 void GuestDeployment::ResetProcessState(NodeId node) {
   output_[node].OnStart(world().now());
-  got_disk_error_.erase(node);
+  nodes_with_disk_error_.erase(node);
   debugger_->DiscardDump(node);
 }
 
-std::vector<NodeId> GuestDeployment::DiskPeers(NodeId node) const {
+std::vector<NodeId> GuestDeployment::ServersSharingDisk(NodeId node) const {
   std::vector<NodeId> peers;
   for (const NodeId other : Replicas()) {
     if (other != node && &DiskOwner(other) == &DiskOwner(node))
@@ -160,13 +163,13 @@ std::vector<NodeId> GuestDeployment::DiskPeers(NodeId node) const {
 
 // The disk itself stays as it is.
 void GuestDeployment::StopDiskPeers(NodeId node, CrashType death) {
-  stopping_peers_ = true;
-  for (const NodeId peer : DiskPeers(node)) {
+  is_stopping_disk_peers_ = true;
+  for (const NodeId peer : ServersSharingDisk(node)) {
     if (!Up(peer) && death == CrashType::kProcess) continue;
-    if (Up(peer)) stopped_peers_.insert(peer);
+    if (Up(peer)) stopped_disk_peers_.insert(peer);
     Kill(peer, death, {});
   }
-  stopping_peers_ = false;
+  is_stopping_disk_peers_ = false;
 }
 
 void GuestDeployment::StartServer(Machine* host) {
@@ -174,16 +177,16 @@ void GuestDeployment::StartServer(Machine* host) {
   const SimDisk& disk = DiskOwner(node).disk();
   // A fault may have replaced the contents of the disk under the others.
   const auto is_stale = [&](NodeId peer) {
-    return Up(peer) && mounts_[peer] != disk.mount();
+    return Up(peer) && mount_id_at_start_[peer] != disk.mount_number();
   };
-  if (absl::c_any_of(DiskPeers(node), is_stale))
+  if (absl::c_any_of(ServersSharingDisk(node), is_stale))
     StopDiskPeers(node, CrashType::kProcess);
   ResetProcessState(node);
-  stopped_peers_.erase(node);
+  stopped_disk_peers_.erase(node);
   Abort(HasFinished(node) ? guests_->StartIdle(node) : guests_->Start(node));
-  mounts_[node] = disk.mount();
-  for (const NodeId peer : DiskPeers(node)) {
-    if (stopped_peers_.contains(peer)) Restart(peer);
+  mount_id_at_start_[node] = disk.mount_number();
+  for (const NodeId peer : ServersSharingDisk(node)) {
+    if (stopped_disk_peers_.contains(peer)) Restart(peer);
   }
 }
 
@@ -191,10 +194,10 @@ NodeCrashReport GuestDeployment::StopServer(Machine* host, CrashType death,
                                             const PowerLossChoice& choice) {
   const NodeId node = host->id();
   Machine& owner = DiskOwner(node);
-  const bool hits_disk = !stopping_peers_;
-  terminated_.erase(node);
+  const bool hits_disk = !is_stopping_disk_peers_;
+  shutting_down_nodes_.erase(node);
   // A fault of its own now decides when the node returns.
-  if (hits_disk) stopped_peers_.erase(node);
+  if (hits_disk) stopped_disk_peers_.erase(node);
   NodeCrashReport report;
   if (death != CrashType::kProcess) {
     if (hits_disk) StopDiskPeers(node, death);
@@ -216,7 +219,7 @@ void GuestDeployment::SetPaused(Machine* host, bool paused) {
 }
 
 void GuestDeployment::Terminate(NodeId node) {
-  terminated_.insert(node);
+  shutting_down_nodes_.insert(node);
   guests_->Terminate(node);
 }
 
@@ -234,19 +237,19 @@ std::string GuestDeployment::KillProcess(NodeId node, Slice pattern,
 
 // ---- what the programs do ----
 
-bool GuestDeployment::OnFunction(const guest::FunctionEntry& entry) {
+bool GuestDeployment::OnFunctionEntry(const guest::FunctionEntry& entry) {
   return testbed().driver->OnFunction(
       entry.function, entry.node, entry.at,
-      [this, node = entry.node, ticket = entry.ticket] {
-        guests_->Release(node, ticket);
+      [this, node = entry.node, ticket = entry.hold_id] {
+        guests_->ReleaseHeldThread(node, ticket);
       });
 }
 
 void GuestDeployment::OnLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
-  OnSanitizerReport(node,
-                    sanitizers_[node].Add(world().scenario_now(), line.text));
-  if (TakeMessage(line)) return;
+  OnSanitizerReport(node, output_sanitizer_readers_[node].Add(
+                              world().scenario_now(), line.text));
+  if (ConsumeProtocolLine(line)) return;
   Log(node, line.text);
   output_[node].Add(line.at, line.text, !run_options_.output_directory.empty());
   if (std::optional<Assertion> assertion = FindAssertion(line.text)) {
@@ -266,7 +269,7 @@ void GuestDeployment::OnSanitizerReport(
            .at = report->at,
            .message = reports::PrintableText(report->what),
            .stack = PrintableFrames(report->stack),
-           .faulted = true,
+           .crashed = true,
            .is_sanitizer_report = true});
 }
 
@@ -279,7 +282,7 @@ void GuestDeployment::OnWrite(const guest::FileWrite& write) {
   SanitizerReader& reader = report_file_readers_[process];
   for (const SanitizerReport& report :
        reader.AddBytes(world().scenario_now(), write.bytes)) {
-    after_turn_.Call(0, [this, node = write.node, report] {
+    deferred_calls_.Schedule(0, [this, node = write.node, report] {
       OnSanitizerReport(node, report);
     });
   }
@@ -287,9 +290,9 @@ void GuestDeployment::OnWrite(const guest::FileWrite& write) {
 }
 
 void GuestDeployment::OnDiskError(const guest::DiskError& error) {
-  got_disk_error_.insert(error.node);
+  nodes_with_disk_error_.insert(error.node);
   env::Trace* const trace = testbed().trace.ForNode(error.node);
-  if (!trace->on(env::Component::kDisk)) return;
+  if (!trace->enabled(env::Component::kDisk)) return;
   trace->Log(
       env::Component::kDisk, kFileErrorTraceEvent,
       absl::StrCat(error.call, error.file.empty() ? "" : " ", error.file,
@@ -300,7 +303,7 @@ void GuestDeployment::OnDiskError(const guest::DiskError& error) {
 // halt that a fault waives must not hide an equal one that has no waiver.
 void GuestDeployment::AddHalt(Halt halt) {
   debugger_->OnHalt(halt);
-  halt.output = testbed().result.log.PatternsSince(
+  halt.log_templates = testbed().result.log.PatternsSince(
       halt.node, output_[halt.node].started_at());
   const FaultDriver* const driver = testbed().driver;
   const bool undisturbed = driver == nullptr || driver->ActiveFaults().empty();
@@ -312,7 +315,8 @@ void GuestDeployment::AddHalt(Halt halt) {
 
 bool GuestDeployment::IsUnexpectedExit(const guest::CommandExit& exit) const {
   const NodeId node = exit.command.node;
-  if (IsClient(node) || !Up(node) || terminated_.contains(node)) return false;
+  if (IsClient(node) || !Up(node) || shutting_down_nodes_.contains(node))
+    return false;
   return exit.command.role == guest::Command::Role::kSetup
              ? exit.code != 0
              : exit.command.id == guests_->MainCommand(node);
@@ -332,7 +336,7 @@ Halt GuestDeployment::RecordExit(const guest::CommandExit& exit) {
   const bool setup = exit.command.role == guest::Command::Role::kSetup;
   Halt halt = HaltOf(
       node, {setup ? "`setup`" : "the program", ProcessExit::Code{exit.code}});
-  halt.disk_calls_succeeded = !got_disk_error_.contains(node);
+  halt.disk_calls_succeeded = !nodes_with_disk_error_.contains(node);
   AddHalt(halt);
   return halt;
 }
@@ -362,8 +366,8 @@ void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
     if (!absl::c_linear_search(remarks, remark)) remarks.push_back(remark);
     return;
   }
-  has_crashed_ = true;
-  halt.faulted =
+  has_unexpected_crash_ = true;
+  halt.crashed =
       crash.signal != SIGABRT || ReportsMemoryCorruption(halt.message);
   halt.disk_calls_succeeded = !crash.after_disk_error;
   AddHalt(std::move(halt));
@@ -380,7 +384,7 @@ void GuestDeployment::SaveNodeFiles() {
                              DiskOwner(node).id() == node ? &disk : nullptr));
     if (!Up(node) || !MayHang(testbed().result.liveness)) continue;
     Abort(WriteText(absl::StrCat(directory, "/", NodeName(node), ".stacks"),
-                    guests_->Stacks(node)));
+                    guests_->ThreadStacks(node)));
   }
   for (const auto& [node, log] : output_) {
     if (!IsClient(node)) continue;
@@ -392,7 +396,7 @@ void GuestDeployment::SaveNodeFiles() {
 // They only go to the logs, because the run is over.
 void GuestDeployment::LogLastLines(
     const std::vector<guest::OutputLine>& lines) {
-  if (loop().cut_short() != RunEnd::kWallLimit) return;
+  if (loop().early_end() != RunEnd::kWallLimit) return;
   for (const guest::OutputLine& line : lines) {
     const NodeId node = line.command.node;
     Trace(node, kLogTraceEvent, line.text);
@@ -410,14 +414,14 @@ void GuestDeployment::AddRemarks() {
                                       " that made no syscalls"));
   }
   if (const std::string thread = guests_->DescribeBusyThread();
-      !thread.empty() && loop().cut_short() == RunEnd::kWallLimit) {
+      !thread.empty() && loop().early_end() == RunEnd::kWallLimit) {
     remarks.emplace_back(
         kBusyThreadRemark,
         absl::StrCat("computation takes no simulated time, and this thread was "
                      "still computing at the real-time limit: ",
                      reports::PrintableText(thread)));
   }
-  if (has_crashed_) {
+  if (has_unexpected_crash_) {
     remarks.emplace_back("crash",
                          "`replay --gdb` debugs the process; a saved finding "
                          "has its stacks and core file in nodes/");
@@ -427,7 +431,7 @@ void GuestDeployment::AddRemarks() {
         "stacks",
         "a saved finding has the final stacks of all servers in nodes/");
   }
-  for (const std::string& pattern : unknown_functions_) {
+  for (const std::string& pattern : unmatched_function_patterns_) {
     remarks.emplace_back(
         "unknown function",
         absl::StrCat("no server has a function named \"", pattern,
@@ -437,7 +441,7 @@ void GuestDeployment::AddRemarks() {
 }
 
 absl::Status GuestDeployment::Report() {
-  for (auto& [node, reader] : sanitizers_)
+  for (auto& [node, reader] : output_sanitizer_readers_)
     OnSanitizerReport(node, reader.Flush());
   for (auto& [process, reader] : report_file_readers_)
     OnSanitizerReport(process.first, reader.Flush());
@@ -450,14 +454,15 @@ absl::Status GuestDeployment::Report() {
   for (const NodeId node : Replicas()) {
     if (Up(node) && MayHang(result.liveness)) {
       for (std::string& stack : guests_->BlockedProcesses(node))
-        result.liveness.blocked.push_back({node, std::move(stack)});
+        result.liveness.blocked_processes.push_back({node, std::move(stack)});
     }
-    if (Up(node) || loop().over()) continue;
+    if (Up(node) || loop().has_ended_early()) continue;
     result.caveats.push_back(NodeName(node) + " was down at the end");
   }
   Abort(debugger_->Finish());
   if (!run_options_.output_directory.empty()) SaveNodeFiles();
-  for (const guest::Unsupported& call : guests_->unsupported()) {
+  for (const guest::UnsupportedFeature& call :
+       guests_->unsupported_features()) {
     Abort(absl::UnimplementedError(absl::StrCat(
         call.program, " used ", call.what,
         ", which Wringer cannot simulate; there is no verdict"

@@ -23,20 +23,20 @@
 
 namespace wringer::sim {
 
-// Stored in RunOptions::own. None of these changes the run.
+// Stored in RunOptions::system_options. None of these changes the run.
 struct GuestRunOptions {
   bool audit = false;  // record every syscall
-  std::string
-      output_directory;  // a directory for logs and final disks; empty: none
+  // A directory for logs and final disks; empty: none.
+  std::string output_directory;
   DebugOptions debug;
   guest::FunctionCoverage* coverage = nullptr;
 };
 
-// Stored in RunResult::own.
+// Stored in RunResult::system_results.
 struct GuestRunResult {
   guest::Audit audit;
   std::vector<std::pair<std::string, std::string>> remarks;
-  SystemData own;  // of the subclass
+  SystemData subclass_results;  // of the subclass
 };
 
 class GuestDeployment : public BlackBox {
@@ -63,7 +63,7 @@ class GuestDeployment : public BlackBox {
                             guest::GuestOptions options);
 
   // Returns true if the line is a part of a protocol rather than of the log.
-  virtual bool TakeMessage(const guest::OutputLine& line) = 0;
+  virtual bool ConsumeProtocolLine(const guest::OutputLine& line) = 0;
   virtual void OnLogLine(const guest::OutputLine& line) = 0;
   // Called for the end of any command. A server halts when its main command
   // ends.
@@ -72,8 +72,10 @@ class GuestDeployment : public BlackBox {
   bool IsUnexpectedExit(const guest::CommandExit& exit) const;
   // Records such an exit as a halt, and returns that. The node stays up.
   Halt RecordExit(const guest::CommandExit& exit);
-  bool IsShuttingDown(NodeId node) const { return terminated_.contains(node); }
-  bool IsAnyNodeShuttingDown() const { return !terminated_.empty(); }
+  bool IsShuttingDown(NodeId node) const {
+    return shutting_down_nodes_.contains(node);
+  }
+  bool IsAnyNodeShuttingDown() const { return !shutting_down_nodes_.empty(); }
   // Call it when a node's program starts again without a restart of the node.
   void ResetProcessState(NodeId node);
 
@@ -81,7 +83,7 @@ class GuestDeployment : public BlackBox {
   // a power loss.
   virtual bool HasFinished(NodeId) const { return false; }
   // The other servers that use the disk of `node`.
-  std::vector<NodeId> DiskPeers(NodeId node) const;
+  std::vector<NodeId> ServersSharingDisk(NodeId node) const;
 
   void StartServer(Machine* host) override;
   NodeCrashReport StopServer(Machine* host, CrashType death,
@@ -98,13 +100,13 @@ class GuestDeployment : public BlackBox {
   const std::optional<Halt>& last_exit() const { return last_exit_; }
   void ClearLastExit() { last_exit_.reset(); }
   GuestRunResult& guest_result() {
-    return testbed().result.own.As<GuestRunResult>();
+    return testbed().result.system_results.As<GuestRunResult>();
   }
 
  private:
   void WatchForTriggers(guest::GuestOptions* options);
   void OnLine(const guest::OutputLine& line);
-  bool OnFunction(const guest::FunctionEntry& entry);
+  bool OnFunctionEntry(const guest::FunctionEntry& entry);
   void OnCrash(const guest::ProcessCrash& crash);
   void OnSanitizerReport(NodeId node,
                          const std::optional<SanitizerReport>& report);
@@ -119,23 +121,24 @@ class GuestDeployment : public BlackBox {
 
   const GuestRunOptions& run_options_;
   std::map<NodeId, NodeOutput> output_;
-  std::map<NodeId, SanitizerReader> sanitizers_;  // of the output
+  std::map<NodeId, SanitizerReader> output_sanitizer_readers_;  // of the output
   // For the processes that are writing a report to a file, by node and id.
   std::map<std::pair<NodeId, int>, SanitizerReader> report_file_readers_;
-  DeferredCalls after_turn_{&world()};
+  DeferredCalls deferred_calls_{&world()};
   std::unique_ptr<guest::Guests> guests_;
   std::optional<GuestDebugger> debugger_;
   // The patterns of function triggers that match no function of a program yet.
-  StringSet unknown_functions_;
-  std::set<NodeId> terminated_;      // their programs may exit
-  std::set<NodeId> got_disk_error_;  // since their programs started
+  StringSet unmatched_function_patterns_;
+  std::set<NodeId> shutting_down_nodes_;    // their programs may exit
+  std::set<NodeId> nodes_with_disk_error_;  // since their programs started
   std::set<std::tuple<std::string, bool, bool>> known_halts_;  // see AddHalt
   // Nodes that are down only because another one on their disk is.
-  std::set<NodeId> stopped_peers_;
-  bool stopping_peers_ = false;
-  std::map<NodeId, std::uint64_t> mounts_;  // SimDisk::mount at each start
+  std::set<NodeId> stopped_disk_peers_;
+  bool is_stopping_disk_peers_ = false;
+  // SimDisk::mount_number at each start.
+  std::map<NodeId, std::uint64_t> mount_id_at_start_;
   std::optional<Halt> last_exit_;
-  bool has_crashed_ = false;  // and the scenario does not allow it
+  bool has_unexpected_crash_ = false;  // and the scenario does not allow it
   absl::Status status_;
 };
 

@@ -12,7 +12,7 @@ struct CoverageState {
 };
 
 const guest::Audit& AuditOf(const RunResult& result) {
-  return result.own.As<GuestRunResult>().audit;
+  return result.system_results.As<GuestRunResult>().audit;
 }
 
 }  // namespace
@@ -20,7 +20,7 @@ const guest::Audit& AuditOf(const RunResult& result) {
 std::vector<std::pair<std::string, std::string>> GuestSystem::Remarks(
     const Scenario& scenario, const RunResult& result) const {
   auto remarks = BlackBoxSystem::Remarks(scenario, result);
-  const auto& own = result.own.As<GuestRunResult>().remarks;
+  const auto& own = result.system_results.As<GuestRunResult>().remarks;
   remarks.insert(remarks.end(), own.begin(), own.end());
   return remarks;
 }
@@ -32,7 +32,7 @@ NemesisFacts GuestSystem::NemesisFactsOf(const Scenario& scenario) const {
 }
 
 void GuestSystem::RecordSyscalls(RunOptions* options) const {
-  options->own.As<GuestRunOptions>().audit = true;
+  options->system_options.As<GuestRunOptions>().audit = true;
 }
 
 SyscallComparison GuestSystem::CompareSyscalls(const RunResult& first,
@@ -40,13 +40,14 @@ SyscallComparison GuestSystem::CompareSyscalls(const RunResult& first,
   return CompareAudits(AuditOf(first), AuditOf(second));
 }
 
-void GuestSystem::Debug(DebugOptions debug, RunOptions* options) const {
-  options->own.As<GuestRunOptions>().debug = std::move(debug);
+void GuestSystem::EnableDebugging(DebugOptions debug,
+                                  RunOptions* options) const {
+  options->system_options.As<GuestRunOptions>().debug = std::move(debug);
 }
 
 void GuestSystem::MeasureCoverage(SystemData* memory,
                                   RunOptions* options) const {
-  options->own.As<GuestRunOptions>().coverage =
+  options->system_options.As<GuestRunOptions>().coverage =
       &memory->As<CoverageState>().programs;
 }
 
@@ -55,8 +56,8 @@ std::vector<PackageCoverage> GuestSystem::TakeNewCoverage(
   std::vector<PackageCoverage> all;
   for (auto& [path, program] : memory->As<CoverageState>().programs) {
     for (auto& [name, package] : program.TakeNewlyReached()) {
-      all.push_back(
-          {path, name, package.functions, std::move(package.reached)});
+      all.push_back({path, name, package.function_count,
+                     std::move(package.reached_functions)});
     }
   }
   return all;
@@ -64,7 +65,7 @@ std::vector<PackageCoverage> GuestSystem::TakeNewCoverage(
 
 void GuestSystem::SaveNodesTo(const std::string& directory,
                               RunOptions* options) const {
-  options->own.As<GuestRunOptions>().output_directory = directory;
+  options->system_options.As<GuestRunOptions>().output_directory = directory;
 }
 
 std::string GuestSystem::CacheDirectory() const {

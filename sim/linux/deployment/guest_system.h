@@ -21,7 +21,7 @@ class GuestSystem : public BlackBoxSystem, public HostSystem {
   void RecordSyscalls(RunOptions* options) const final;
   SyscallComparison CompareSyscalls(const RunResult& first,
                                     const RunResult& second) const final;
-  void Debug(DebugOptions debug, RunOptions* options) const final;
+  void EnableDebugging(DebugOptions debug, RunOptions* options) const final;
   void MeasureCoverage(SystemData* memory, RunOptions* options) const final;
   std::vector<PackageCoverage> TakeNewCoverage(SystemData* memory) const final;
   void SaveNodesTo(const std::string& directory,

@@ -18,7 +18,7 @@ namespace {
 constexpr char kFeaturesSeparator[] = "; features: ";
 constexpr char kMissingMarker[] = "missing";
 
-std::string HashedLine(std::uint64_t hash, Slice path) {
+std::string FormatHashAndPath(std::uint64_t hash, Slice path) {
   return absl::StrCat(absl::Hex(hash, absl::kZeroPad16), " ", path);
 }
 
@@ -41,11 +41,12 @@ std::uint64_t HashOfListing(const guest::HostView& view,
 // For each path that guests did not find, its first component that is missing.
 StringSet MissingPaths(const guest::HostUsage& use) {
   StringSet all;
-  for (std::filesystem::path path : use.missing) {
+  for (std::filesystem::path path : use.missing_paths) {
     const auto shows = [&](const std::string& directory) {
       return guest::IsAtOrUnder(path.string(), directory);
     };
-    if (std::ranges::none_of(use.shown, shows) || IsPresent(use.view, path))
+    if (std::ranges::none_of(use.exposed_paths, shows) ||
+        IsPresent(use.view, path))
       continue;
     while (path.has_relative_path() &&
            !IsPresent(use.view, path.parent_path())) {
@@ -78,11 +79,12 @@ std::vector<std::string> MachineChanges(const std::string& recorded) {
 }
 
 // Returns "" if this line of HostSpec::files is still true.
-std::string FileChange(const std::string& line, const guest::HostView& view) {
+std::string DescribeFileChange(const std::string& line,
+                               const guest::HostView& view) {
   const std::pair<Slice, std::string> parts =
       absl::StrSplit(line, absl::MaxSplits(' ', 1));
   const std::string& path = parts.second;
-  const std::string real = view.Location(path);
+  const std::string real = view.PathForMessages(path);
   if (parts.first == kMissingMarker) {
     return IsPresent(view, path) ? real + " did not exist in the recorded run"
                                  : "";
@@ -113,12 +115,13 @@ HostSpec HostSpecOf(const guest::Audit& audit) {
   for (const std::string& path : MissingPaths(use)) {
     host.files.push_back(absl::StrCat(kMissingMarker, " ", path));
   }
-  for (const std::string& path : use.listed) {
+  for (const std::string& path : use.listed_directories) {
     if (!guest::IsAtOrUnder(path, guest::kProjectDirectory)) continue;
-    host.files.push_back(HashedLine(HashOfListing(use.view, path), path + "/"));
+    host.files.push_back(
+        FormatHashAndPath(HashOfListing(use.view, path), path + "/"));
   }
   for (const guest::HostFile& file : audit.HostFiles()) {
-    host.files.push_back(HashedLine(file.hash, file.path));
+    host.files.push_back(FormatHashAndPath(file.hash, file.path));
   }
   return host;
 }
@@ -134,7 +137,7 @@ std::vector<std::string> HostChangesSince(const HostSpec& host,
                               guest::kProjectDirectory);
   });
   for (const std::string& line : lines) {
-    std::string change = FileChange(line, view);
+    std::string change = DescribeFileChange(line, view);
     if (!change.empty()) changes.push_back(std::move(change));
   }
   if (const std::size_t count = changes.size(); count > kMaxShown) {

@@ -16,17 +16,17 @@ void NodeOutput::Add(Nanos at, Slice line, bool keep) {
   constexpr std::size_t kLastLines = 8;
   constexpr std::size_t kLastLineBytes = 300;
   if (keep) log_lines_.emplace_back(at, line);
-  if (line.empty() || (lines_of_process_ > 0 && at < last_line_at_)) return;
-  crash_.Add(at, line);
-  ++lines_of_process_;
+  if (line.empty() || (lines_since_start_ > 0 && at < last_line_at_)) return;
+  crash_message_.Add(at, line);
+  ++lines_since_start_;
   last_line_at_ = at;
   if (last_lines_.size() == kLastLines) last_lines_.pop_front();
   last_lines_.emplace_back(line.substr(0, kLastLineBytes));
 }
 
 std::string NodeOutput::ExitMessage(Nanos now) const {
-  if (lines_of_process_ == 0) return "";
-  const std::string message = crash_.Text(now);
+  if (lines_since_start_ == 0) return "";
+  const std::string message = crash_message_.Text(now);
   return message.empty() ? LastLine() : message;
 }
 

@@ -25,11 +25,13 @@ class NodeOutput {
   }
   // Why the program died at `now`: its panic message, or else LastLine().
   std::string ExitMessage(Nanos now) const;
-  bool HasCrashMessage(Nanos now) const { return !crash_.Text(now).empty(); }
+  bool HasCrashMessage(Nanos now) const {
+    return !crash_message_.Text(now).empty();
+  }
   // A new process starts, so earlier messages do not explain its death.
   void OnStart(Nanos now) {
-    crash_ = {};
-    lines_of_process_ = 0;
+    crash_message_ = {};
+    lines_since_start_ = 0;
     started_at_ = now;
   }
   Nanos started_at() const { return started_at_; }
@@ -39,9 +41,9 @@ class NodeOutput {
   std::string Text(Nanos zero) const;
 
  private:
-  CrashMessage crash_;
+  CrashMessage crash_message_;
   std::deque<std::string> last_lines_;
-  std::size_t lines_of_process_ = 0;
+  std::size_t lines_since_start_ = 0;
   Nanos started_at_ = 0;
   Nanos last_line_at_ = 0;
   std::vector<std::pair<Nanos, std::string>> log_lines_;

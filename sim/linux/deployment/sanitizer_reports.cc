@@ -11,7 +11,7 @@
 namespace wringer::sim {
 namespace {
 
-Slice BeforeText(Slice text, Slice end) {
+Slice PrefixBefore(Slice text, Slice end) {
   return text.substr(0, text.find(end));
 }
 
@@ -33,13 +33,13 @@ Slice FunctionInReport(Slice line) {
   } while (absl::StartsWith(line, "0x") || absl::StartsWith(line, "in ") ||
            absl::StartsWith(line, "<null> "));
   // Without symbols, there is only "(/bin/a+0x11d6)".
-  if (absl::ConsumePrefix(&line, "(")) return BeforeText(line, ")");
-  return BeforeText(BeforeText(line, "("), " ");
+  if (absl::ConsumePrefix(&line, "(")) return PrefixBefore(line, ")");
+  return PrefixBefore(PrefixBefore(line, "("), " ");
 }
 
 }  // namespace
 
-std::optional<std::string> BeginsSanitizerReport(Slice line) {
+std::optional<std::string> ParseSanitizerHeadline(Slice line) {
   if (absl::EndsWith(line, "WARNING: DATA RACE"))
     return "Go's race detector reported a data race";
   // "==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x6020", or
@@ -57,14 +57,14 @@ std::optional<std::string> BeginsSanitizerReport(Slice line) {
     return std::nullopt;
   }
   for (const Slice details : {" on ", " (", ":", " 0x"})
-    kind = BeforeText(kind, details);
+    kind = PrefixBefore(kind, details);
   return absl::StrCat(line.substr(tool, suffix - tool), "Sanitizer reported ",
                       kind);
 }
 
 bool HasSanitizerReport(Slice text) {
   for (const Slice line : absl::StrSplit(text, '\n')) {
-    if (BeginsSanitizerReport(line)) return true;
+    if (ParseSanitizerHeadline(line)) return true;
   }
   return false;
 }
@@ -72,8 +72,8 @@ bool HasSanitizerReport(Slice text) {
 std::optional<SanitizerReport> SanitizerReader::Add(Nanos at, Slice line) {
   constexpr std::size_t kMaxFrames = 8;
   constexpr int kMaxLines = 40;  // other processes may print in between
-  if (std::optional<std::string> what = BeginsSanitizerReport(line)) {
-    lines_ = 0;
+  if (std::optional<std::string> what = ParseSanitizerHeadline(line)) {
+    open_report_lines_ = 0;
     return std::exchange(open_report_, SanitizerReport{at, *std::move(what)});
   }
   if (!open_report_) return std::nullopt;
@@ -81,7 +81,8 @@ std::optional<SanitizerReport> SanitizerReader::Add(Nanos at, Slice line) {
   if (const Slice function = FunctionInReport(line); !function.empty())
     stack.emplace_back(function);
   const bool ended = (line.empty() && !stack.empty()) ||
-                     stack.size() == kMaxFrames || ++lines_ == kMaxLines;
+                     stack.size() == kMaxFrames ||
+                     ++open_report_lines_ == kMaxLines;
   return ended ? Flush() : std::nullopt;
 }
 
@@ -96,7 +97,7 @@ std::vector<SanitizerReport> SanitizerReader::AddBytes(Nanos at, Slice bytes) {
     }
   }
   partial_line_at_ = at;
-  if (!open_report_ && !BeginsSanitizerReport(partial_line_))
+  if (!open_report_ && !ParseSanitizerHeadline(partial_line_))
     partial_line_.clear();
   return reports;
 }

@@ -21,7 +21,7 @@ struct SanitizerReport {
 };
 
 // Returns SanitizerReport::what if the line is the first of a report.
-std::optional<std::string> BeginsSanitizerReport(Slice line);
+std::optional<std::string> ParseSanitizerHeadline(Slice line);
 
 // True if any line of `text` is the first of a report.
 bool HasSanitizerReport(Slice text);
@@ -40,7 +40,7 @@ class SanitizerReader {
 
  private:
   std::optional<SanitizerReport> open_report_;
-  int lines_ = 0;  // of the open report
+  int open_report_lines_ = 0;  // of the open report
   std::string partial_line_;
   Nanos partial_line_at_ = 0;
 };

@@ -16,18 +16,18 @@ using OperationKind = FileOperation::Kind;
 
 // The real times of the tmpfs must not reach the disk. Their places keep the
 // origin of the file.
-std::string WithBirth(Slice packed, const FileBirth& origin) {
-  FileAttributes attributes = Unpack(packed);
-  attributes.modified = origin.created;
-  attributes.changes = 0;
+std::string AttributesWithOrigin(Slice packed, const FileOrigin& origin) {
+  FileAttributes attributes = UnpackAttributes(packed);
+  attributes.modified_ns = origin.created;
+  attributes.change_count = 0;
   attributes.file = origin.inode;
-  return Pack(attributes);
+  return PackAttributes(attributes);
 }
 
 }  // namespace
 
-// On a fiber it waits for the disk. ApplyRecorded runs on none, and there it
-// only notes until when the guest's thread must wait afterwards.
+// On a fiber it waits for the disk. ApplyRecordedOperations runs on none, and
+// there it only notes until when the guest's thread must wait afterwards.
 class DataDirectory::Caller final : public DiskCaller {
  public:
   void SetCurrentNode(NodeRuntime* runtime) {
@@ -47,7 +47,7 @@ class DataDirectory::Caller final : public DiskCaller {
     for (NodeRuntime& runtime = RunningNode(); runtime.alive();) runtime.Park();
   }
   void Charge(Nanos cpu) override { RunningNode().Charge(cpu); }
-  bool Live() const override { return RunningNode().alive(); }
+  bool IsAlive() const override { return RunningNode().alive(); }
   // A request that begins after its process was killed is no defect.
   void RecordDefect(Slice) override {}
 
@@ -70,15 +70,15 @@ class DataDirectory::Caller final : public DiskCaller {
 DataDirectory::DataDirectory(const std::string& directory, SimDisk* disk,
                              NodeRuntime* runtime, FileTimes* times)
     : disk_(disk),
-      mount_(disk->mount()),
+      mount_id_(disk->mount_number()),
       runtime_(runtime),
-      times_(*times),
+      modification_times_(*times),
       mirror_(directory, &recording_),
       reader_(&mirror_, /*acks=*/"", /*printed=*/nullptr) {
   auto caller = std::make_unique<Caller>();
   caller_ = caller.get();
   caller_->SetCurrentNode(runtime);
-  files_ = std::make_shared<SimFileSystem>(disk, std::move(caller));
+  file_system_ = std::make_shared<SimFileSystem>(disk, std::move(caller));
 }
 
 absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Mount(
@@ -94,9 +94,9 @@ absl::StatusOr<std::unique_ptr<DataDirectory>> DataDirectory::Mount(
 }
 
 DataDirectory::~DataDirectory() {
-  times_.clear();
+  modification_times_.clear();
   for (const auto& [number, known] : disk_files_) {
-    times_[TracedDirectoryMirror::PathOf(mirror_.file(number))] =
+    modification_times_[TracedDirectoryMirror::PathOf(mirror_.file(number))] =
         known.modified;
   }
 }
@@ -108,7 +108,7 @@ void DataDirectory::SetCurrentNode(NodeRuntime* runtime) {
 
 void DataDirectory::Rescan() {
   mirror_.Rescan();
-  ApplyRecorded();
+  ApplyRecordedOperations();
 }
 
 // The disk already has what the mirror has recorded so far.
@@ -119,11 +119,11 @@ absl::Status DataDirectory::OpenImported(const DurableImage& image) {
         op.kind == OperationKind::kAttributes) {
       disk_files_[op.file].attributes = op.data;
     } else if (op.kind == OperationKind::kLink) {
-      WR_ASSIGN_OR_RETURN(auto file, files_->Open(op.path, {}));
+      WR_ASSIGN_OR_RETURN(auto file, file_system_->Open(op.path, {}));
       disk_files_[op.file].file.reset(static_cast<SimFile*>(file.release()));
     }
-    if (const auto time = times_.find(op.path);
-        time != times_.end() && !op.path.empty()) {
+    if (const auto time = modification_times_.find(op.path);
+        time != modification_times_.end() && !op.path.empty()) {
       disk_files_[op.file].modified = time->second;
     }
   }
@@ -131,13 +131,13 @@ absl::Status DataDirectory::OpenImported(const DurableImage& image) {
     const std::string stored =
         image.Attributes(TracedDirectoryMirror::PathOf(mirror_.file(number)));
     if (stored.empty()) continue;
-    const FileAttributes attributes = Unpack(stored);
-    known.origin = {attributes.file, attributes.modified};
+    const FileAttributes attributes = UnpackAttributes(stored);
+    known.origin = {attributes.file, attributes.modified_ns};
     last_inode_ = std::max(last_inode_, attributes.file);
   }
   for (auto& [number, known] : disk_files_) {
     if (known.origin.inode == 0) known.origin.inode = ++last_inode_;
-    known.attributes = WithBirth(known.attributes, known.origin);
+    known.attributes = AttributesWithOrigin(known.attributes, known.origin);
   }
   return absl::OkStatus();
 }
@@ -147,9 +147,10 @@ std::shared_ptr<SimFile> DataDirectory::FileOf(FileNumber number) const {
   return found == disk_files_.end() ? nullptr : found->second.file;
 }
 
-std::string DataDirectory::Problem() const {
-  if (!problem_.empty()) return problem_;
-  if (!recording_.untracked.empty()) return recording_.untracked.front();
+std::string DataDirectory::MismatchReason() const {
+  if (!mismatch_reason_.empty()) return mismatch_reason_;
+  if (!recording_.untracked_actions.empty())
+    return recording_.untracked_actions.front();
   return mirror_.mismatch();
 }
 
@@ -169,17 +170,16 @@ std::shared_ptr<DiskRequest> DataDirectory::Submit(
   return request;
 }
 
-std::shared_ptr<DiskRequest> DataDirectory::AdmitWrite(const MirrorFile& file,
-                                                       std::uint64_t end) {
+std::shared_ptr<DiskRequest> DataDirectory::CheckBeforeWrite(
+    const MirrorFile& file, std::uint64_t end) {
   return Submit([target = FileOf(file.number), end](DiskRequest&) {
     return target == nullptr ? absl::OkStatus() : target->Allocate(end);
   });
 }
 
-std::shared_ptr<DiskRequest> DataDirectory::AdmitName(const TracedSyscall& call,
-                                                      std::string path,
-                                                      std::string old_path) {
-  return Submit([files = files_, path = std::move(path),
+std::shared_ptr<DiskRequest> DataDirectory::CheckBeforeNameChange(
+    const TracedSyscall& call, std::string path, std::string old_path) {
+  return Submit([files = file_system_, path = std::move(path),
                  old_path = std::move(old_path),
                  needs_space = reader_.NeedsSpace(call)](DiskRequest&) {
     return files->AdmitName(path, old_path, needs_space);
@@ -198,14 +198,14 @@ std::shared_ptr<DiskRequest> DataDirectory::Read(const MirrorFile& file,
 std::function<absl::Status()> DataDirectory::MakeSyncTask(
     const FileOperation& op) {
   if (op.kind == OperationKind::kSyncDirectory) {
-    return [files = files_, path = op.path] {
+    return [files = file_system_, path = op.path] {
       // Another thread may have removed the directory since the call.
       const absl::Status status = files->SyncDirectory(path);
       return absl::IsNotFound(status) ? absl::OkStatus() : status;
     };
   }
 
-  return [file = FileOf(op.file), range = op.synced,
+  return [file = FileOf(op.file), range = op.synced_range,
           full = op.kind == OperationKind::kSync, upto = disk_->last_change()] {
     if (file == nullptr) return absl::OkStatus();
     if (range.is_whole()) return full ? file->Sync() : file->DataSync();
@@ -215,16 +215,16 @@ std::function<absl::Status()> DataDirectory::MakeSyncTask(
 
 // -------------------------------------------------------------------- calls
 
-bool DataDirectory::Begin(TracedSyscall* call) {
+bool DataDirectory::BeginSyscall(TracedSyscall* call) {
   const bool needs_end = reader_.Begin(call);
-  ApplyRecorded();
+  ApplyRecordedOperations();
   return needs_end;
 }
 
-std::shared_ptr<DiskRequest> DataDirectory::End(const TracedSyscall& call,
-                                                std::int64_t result) {
+std::shared_ptr<DiskRequest> DataDirectory::EndSyscall(
+    const TracedSyscall& call, std::int64_t result) {
   reader_.End(call, result, /*alone=*/true);
-  const std::optional<FileOperation> notable = ApplyRecorded();
+  const std::optional<FileOperation> notable = ApplyRecordedOperations();
   const Nanos until = caller_->TakePendingWait();
   if (notable && on_sync_or_rename_)
     on_sync_or_rename_(runtime_->id(), *notable);
@@ -243,12 +243,12 @@ std::shared_ptr<DiskRequest> DataDirectory::End(const TracedSyscall& call,
 
 void DataDirectory::NoteProcessExit() {
   mirror_.NoteExit();
-  ApplyRecorded();
+  ApplyRecordedOperations();
 }
 
 void DataDirectory::CollectMappedWrites() {
   mirror_.RecordMappedWrites(true);
-  ApplyRecorded();
+  ApplyRecordedOperations();
 }
 
 void DataDirectory::SyncAll() {
@@ -258,22 +258,22 @@ void DataDirectory::SyncAll() {
 
 // --------------------------------------------------------------- operations
 
-std::optional<FileOperation> DataDirectory::ApplyRecorded() {
+std::optional<FileOperation> DataDirectory::ApplyRecordedOperations() {
   std::optional<FileOperation> notable;
   bool may_remove = false;
-  files_->set_admitted(true);
+  file_system_->set_admitted(true);
   for (const FileOperation& op : std::exchange(recording_.operations, {})) {
     if (op.is_sync() || op.kind == OperationKind::kRename) notable = op;
     if (op.is_sync()) continue;
     const absl::Status status = Apply(op);
-    if (!status.ok() && problem_.empty()) {
-      problem_ = absl::StrCat(Describe(op), ": ", status.message());
+    if (!status.ok() && mismatch_reason_.empty()) {
+      mismatch_reason_ = absl::StrCat(Describe(op), ": ", status.message());
     }
     UpdateTimes(op);
     may_remove |=
         op.kind == OperationKind::kRemove || op.kind == OperationKind::kRename;
   }
-  files_->set_admitted(false);
+  file_system_->set_admitted(false);
   if (may_remove) CloseRemovedFiles();
   return notable;
 }
@@ -282,7 +282,8 @@ absl::Status DataDirectory::Apply(const FileOperation& op) {
   if (op.changes_name()) return ApplyNameChange(op);
   if (op.kind == OperationKind::kAttributes) return ApplyAttributes(op);
   if (op.kind == OperationKind::kCreate) {
-    WR_ASSIGN_OR_RETURN(disk_files_[op.file].file, files_->CreateUnnamed());
+    WR_ASSIGN_OR_RETURN(disk_files_[op.file].file,
+                        file_system_->CreateUnnamed());
     return ApplyAttributes(op);
   }
   const std::shared_ptr<SimFile> file = FileOf(op.file);
@@ -298,19 +299,19 @@ absl::Status DataDirectory::Apply(const FileOperation& op) {
 absl::Status DataDirectory::ApplyNameChange(const FileOperation& op) {
   switch (op.kind) {
     case OperationKind::kMakeDirectory:
-      WR_RETURN_IF_ERROR(files_->MakeDirectory(op.path));
+      WR_RETURN_IF_ERROR(file_system_->MakeDirectory(op.path));
       disk_files_.try_emplace(op.file);
       return ApplyAttributes(op);
     case OperationKind::kRename:
-      return files_->Rename(op.path, op.to);
+      return file_system_->Rename(op.path, op.new_path);
     case OperationKind::kExchange:
-      return files_->Exchange(op.path, op.to);
+      return file_system_->Exchange(op.path, op.new_path);
     case OperationKind::kRemove:
-      return files_->Remove(op.path);
+      return file_system_->Remove(op.path);
     default:
       const std::shared_ptr<SimFile> file = FileOf(op.file);
       if (file == nullptr) return absl::NotFoundError("unknown file");
-      return files_->LinkFile(*file, op.path);
+      return file_system_->LinkFile(*file, op.path);
   }
 }
 
@@ -321,10 +322,11 @@ absl::Status DataDirectory::ApplyAttributes(const FileOperation& op) {
   if (found == disk_files_.end()) return absl::OkStatus();
   DiskFile& known = found->second;
   if (known.origin.inode == 0) known.origin = {++last_inode_, runtime_->Wall()};
-  std::string attributes = WithBirth(op.data, known.origin);
+  std::string attributes = AttributesWithOrigin(op.data, known.origin);
   if (attributes == known.attributes) return absl::OkStatus();
   known.attributes = attributes;
-  if (known.file == nullptr) return files_->SetAttributes(op.path, attributes);
+  if (known.file == nullptr)
+    return file_system_->SetAttributes(op.path, attributes);
   known.file->SetAttributes(std::move(attributes));
   return absl::OkStatus();
 }
@@ -334,19 +336,20 @@ absl::Status DataDirectory::ApplyAttributes(const FileOperation& op) {
 void DataDirectory::CloseRemovedFiles() {
   std::erase_if(disk_files_, [this](const auto& known) {
     const MirrorFile& file = mirror_.file(known.first);
-    if (file.names > 0 || file.directory == nullptr) return false;
-    removed_[known.first] = known.second.origin;
+    if (file.link_count > 0 || file.parent_directory == nullptr) return false;
+    removed_files_[known.first] = known.second.origin;
     return true;
   });
 }
 
 // -------------------------------------------------------------------- times
 
-std::optional<FileBirth> DataDirectory::BirthOf(const MirrorFile& file) const {
+std::optional<FileOrigin> DataDirectory::OriginOf(
+    const MirrorFile& file) const {
   const auto found = disk_files_.find(file.number);
   if (found != disk_files_.end()) return found->second.origin;
-  const auto removed = removed_.find(file.number);
-  if (removed != removed_.end()) return removed->second;
+  const auto removed = removed_files_.find(file.number);
+  if (removed != removed_files_.end()) return removed->second;
   return std::nullopt;
 }
 
@@ -367,7 +370,7 @@ void DataDirectory::UpdateTimes(const FileOperation& op) {
     SetModified(mirror_.file(op.file), runtime_->Wall());
   }
   if (op.changes_name()) TouchParentDirectory(op.path);
-  if (!op.to.empty()) TouchParentDirectory(op.to);
+  if (!op.new_path.empty()) TouchParentDirectory(op.new_path);
 }
 
 void DataDirectory::TouchParentDirectory(const std::string& path) {

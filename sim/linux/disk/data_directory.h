@@ -37,7 +37,7 @@ struct DiskRequest {
 using FileTimes = StringMap<Nanos>;
 
 // A file's inode number and creation time. They survive restarts.
-struct FileBirth {
+struct FileOrigin {
   FileNumber inode = 0;
   Nanos created = kWallEpoch;  // on the node's wall clock
 };
@@ -58,38 +58,38 @@ class DataDirectory {
   // Copies to the disk the entries that were created without a guest's syscall.
   void Rescan();
   // True after a crash of the disk, or after its contents were replaced.
-  bool stale() const { return disk_->mount() != mount_; }
+  bool stale() const { return disk_->mount_number() != mount_id_; }
 
   // Returns null if the file is not in the directory.
   const MirrorFile* Find(const struct stat& file) const {
     return mirror_.Find(KeyOf(file));
   }
-  std::optional<FileBirth> BirthOf(const MirrorFile& file) const;
+  std::optional<FileOrigin> OriginOf(const MirrorFile& file) const;
   // On the node's wall clock.
   Nanos ModifiedAt(const MirrorFile& file) const;
   void SetModified(const MirrorFile& file, Nanos at);
   std::uint64_t TotalBytes() const { return disk_->options().capacity_bytes; }
-  std::uint64_t FreeBytes() const { return files_->FreeBytes(); }
+  std::uint64_t FreeBytes() const { return file_system_->FreeBytes(); }
 
   // ---- before a call; the requests fail with EIO or ENOSPC ----
   // The call will change `file`, and needs space up to byte `end`.
-  std::shared_ptr<DiskRequest> AdmitWrite(const MirrorFile& file,
-                                          std::uint64_t end);
+  std::shared_ptr<DiskRequest> CheckBeforeWrite(const MirrorFile& file,
+                                                std::uint64_t end);
   // The call will add, remove or rename `path`, which is a path on the disk.
-  std::shared_ptr<DiskRequest> AdmitName(const TracedSyscall& call,
-                                         std::string path,
-                                         std::string old_path);
+  std::shared_ptr<DiskRequest> CheckBeforeNameChange(const TracedSyscall& call,
+                                                     std::string path,
+                                                     std::string old_path);
   // The bytes may differ from those in the directory, if the disk is damaged.
   std::shared_ptr<DiskRequest> Read(const MirrorFile& file,
                                     std::uint64_t offset, std::uint64_t n);
 
   // ---- around a call ----
-  // Returns false if End is not needed.
-  bool Begin(TracedSyscall* call);
+  // Returns false if EndSyscall is not needed.
+  bool BeginSyscall(TracedSyscall* call);
   // Call it if the call has succeeded. Returns the sync or the delay for which
   // the thread must wait, or null.
-  std::shared_ptr<DiskRequest> End(const TracedSyscall& call,
-                                   std::int64_t result);
+  std::shared_ptr<DiskRequest> EndSyscall(const TracedSyscall& call,
+                                          std::int64_t result);
 
   // The callback runs before each sync and after each rename.
   void OnSyncOrRename(std::function<void(NodeId, const FileOperation&)> told) {
@@ -101,7 +101,7 @@ class DataDirectory {
   void SyncAll();
 
   // Why the disk may differ from the directory; "" if there is no known reason.
-  std::string Problem() const;
+  std::string MismatchReason() const;
 
  private:
   class Caller;
@@ -109,7 +109,7 @@ class DataDirectory {
     std::shared_ptr<SimFile> file;  // null for a directory
     std::string attributes;
     Nanos modified = kWallEpoch;
-    FileBirth origin;
+    FileOrigin origin;
   };
 
   DataDirectory(const std::string& directory, SimDisk* disk,
@@ -117,7 +117,7 @@ class DataDirectory {
   absl::Status OpenImported(const DurableImage& image);
   // Applies the recorded operations to the disk, except a sync. Returns the
   // last sync or rename.
-  std::optional<FileOperation> ApplyRecorded();
+  std::optional<FileOperation> ApplyRecordedOperations();
   absl::Status Apply(const FileOperation& op);
   absl::Status ApplyNameChange(const FileOperation& op);
   absl::Status ApplyAttributes(const FileOperation& op);
@@ -131,18 +131,18 @@ class DataDirectory {
       std::function<absl::Status(DiskRequest&)> work);
 
   SimDisk* const disk_;
-  const std::uint64_t mount_;
+  const std::uint64_t mount_id_;
   NodeRuntime* runtime_;
-  FileTimes& times_;
-  Caller* caller_ = nullptr;  // belongs to files_
-  std::shared_ptr<SimFileSystem> files_;
+  FileTimes& modification_times_;
+  Caller* caller_ = nullptr;  // belongs to file_system_
+  std::shared_ptr<SimFileSystem> file_system_;
   Recording recording_;
   TracedDirectoryMirror mirror_;
   SyscallReader reader_;
   std::map<FileNumber, DiskFile> disk_files_;
-  std::map<FileNumber, FileBirth> removed_;  // they may still be open
+  std::map<FileNumber, FileOrigin> removed_files_;  // they may still be open
   FileNumber last_inode_ = 1;
-  std::string problem_;
+  std::string mismatch_reason_;
   std::function<void(NodeId, const FileOperation&)> on_sync_or_rename_;
 };
 

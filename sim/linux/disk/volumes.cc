@@ -22,7 +22,7 @@ class VolumeCopier {
     namespace fs = std::filesystem;
     using Type = FileAttributes::Type;
     const std::string from = volume.source + below;
-    const std::string to = volume.on_disk + below;
+    const std::string to = volume.path_on_disk + below;
     std::error_code error;
     const fs::file_status status = below.empty()
                                        ? fs::status(from, error)
@@ -38,10 +38,10 @@ class VolumeCopier {
     // These ids mean "unchanged", so the copy belongs to this user.
     attributes.user = ~std::uint32_t{0};
     attributes.group = ~std::uint32_t{0};
-    attributes.modified = kWallEpoch;
+    attributes.modified_ns = kWallEpoch;
     StringSet children;
     if (!exists || fs::is_directory(status)) {
-      note(exists ? &HostUsage::listed : &HostUsage::missing);
+      note(exists ? &HostUsage::listed_directories : &HostUsage::missing_paths);
       attributes.type = Type::kDirectory;
       attributes.mode |= 0700;
       if (!to.empty()) image_.AddDirectory(to);
@@ -53,13 +53,13 @@ class VolumeCopier {
       attributes.target = LinkTarget(from);
       image_.AddFile(to, image_.AddContents({}));
     } else if (fs::is_regular_file(status)) {
-      note(&HostUsage::opened);
+      note(&HostUsage::opened_files);
       attributes.mode |= 0400;
       WR_RETURN_IF_ERROR(CopyFile(from, fs::file_size(from, error), to));
     } else {
       return absl::OkStatus();  // a socket, FIFO or device has no contents
     }
-    image_.SetAttributes(to.empty() ? "/" : to, Pack(attributes));
+    image_.SetAttributes(to.empty() ? "/" : to, PackAttributes(attributes));
     for (const std::string& name : children)
       WR_RETURN_IF_ERROR(Copy(volume, absl::StrCat(below, "/", name)));
     return absl::OkStatus();
@@ -100,17 +100,17 @@ bool HasSourceFiles(const Volume& volume) {
 }
 
 bool IsOnDisk(const Volume& volume, const DurableImage& image) {
-  if (volume.on_disk.empty())
+  if (volume.path_on_disk.empty())
     return !image.files().empty() || !image.directories().empty();
-  return image.Contains(volume.on_disk) ||
-         std::ranges::count(image.directories(), volume.on_disk) != 0;
+  return image.Contains(volume.path_on_disk) ||
+         std::ranges::count(image.directories(), volume.path_on_disk) != 0;
 }
 
 }  // namespace
 
 bool IsNested(const Volume& volume, const std::vector<Volume>& volumes) {
   return std::ranges::any_of(volumes, [&](const Volume& other) {
-    return volume.on_disk.starts_with(other.on_disk + "/");
+    return volume.path_on_disk.starts_with(other.path_on_disk + "/");
   });
 }
 
@@ -120,7 +120,7 @@ absl::Status FillVolumes(const std::vector<Volume>& volumes, SimDisk* disk,
   StringMap<const Volume*> missing;
   for (const Volume& volume : volumes) {
     if (IsNested(volume, volumes) || IsOnDisk(volume, image)) continue;
-    const Volume*& chosen = missing[volume.on_disk];
+    const Volume*& chosen = missing[volume.path_on_disk];
     if (chosen == nullptr || !HasSourceFiles(*chosen)) chosen = &volume;
   }
   const std::size_t before = image.files().size() + image.directories().size();

@@ -38,7 +38,7 @@ std::int64_t PassDescriptor(const Descriptor& file, Tracee& tracee,
                             std::uint64_t scratch) {
   const Arguments pair = {AF_UNIX, SOCK_DGRAM, 0, scratch};
   const std::int64_t paired =
-      tracee.stop() == Tracee::Stop::kEntry
+      tracee.stop() == Tracee::Stop::kSyscallEntry
           ? tracee.RunOtherSyscall(SYS_socketpair, pair)
           : tracee.InjectSyscall(instruction, SYS_socketpair, pair);
   if (paired < 0) return paired;

@@ -10,10 +10,11 @@
 namespace wringer::sim::guest {
 
 // Returns the guest's new descriptor for `file`, or an error as the kernel
-// does. It is not the lowest free one. A thread at kEntry moves to kExit.
+// does. It is not the lowest free one. A thread at kEntry moves to
+// kSyscallExit.
 //
-// `pidfd` is the thread's process, `instruction` is for Tracee::Inject, and
-// `scratch` is the address of 256 bytes that may be overwritten.
+// `pidfd` is the thread's process, `instruction` is for Tracee::InjectSyscall,
+// and `scratch` is the address of 256 bytes that may be overwritten.
 std::int64_t PassDescriptor(const Descriptor& file, Tracee& tracee,
                             const Descriptor& pidfd, std::uint64_t instruction,
                             std::uint64_t scratch);

@@ -287,7 +287,7 @@ SymbolTable::SymbolTable(const std::string& path) {
   }
 }
 
-const ElfFunction* SymbolTable::At(std::uint64_t offset) const {
+const ElfFunction* SymbolTable::FunctionAt(std::uint64_t offset) const {
   auto next =
       std::ranges::upper_bound(functions_, offset, {}, &ElfFunction::offset);
   if (next == functions_.begin()) return nullptr;
@@ -295,7 +295,7 @@ const ElfFunction* SymbolTable::At(std::uint64_t offset) const {
   return offset - function.offset < function.size ? &function : nullptr;
 }
 
-const SymbolTable& SymbolCache::Of(const Descriptor& file) {
+const SymbolTable& SymbolCache::SymbolsOf(const Descriptor& file) {
   const std::string path = OwnDescriptorPath(file.get());
   struct stat status{};
   struct statfs file_system{};

@@ -40,7 +40,7 @@ class SymbolTable {
   // Further names of those functions.
   const std::vector<ElfFunction>& aliases() const { return aliases_; }
   // The function that contains this offset of the file, or null.
-  const ElfFunction* At(std::uint64_t offset) const;
+  const ElfFunction* FunctionAt(std::uint64_t offset) const;
   // True if the file has names for its exported functions only.
   bool stripped() const { return stripped_; }
 
@@ -54,7 +54,7 @@ class SymbolTable {
 class SymbolCache {
  public:
   // The result lives as long as the cache.
-  const SymbolTable& Of(const Descriptor& file);
+  const SymbolTable& SymbolsOf(const Descriptor& file);
 
  private:
   StringMap<std::unique_ptr<SymbolTable>> tables_;

@@ -28,22 +28,24 @@ inline bool IsAtOrUnder(Slice path, Slice directory) {
 
 // Translates guest paths to real ones.
 struct HostView {
-  std::string project{};  // what kProjectDirectory shows; may be empty
-  std::string root{};     // if set, this tree replaces the whole host
+  // What kProjectDirectory shows; may be empty.
+  std::string project_directory{};
+  std::string root{};  // if set, this tree replaces the whole host
 
   // The links of `root` lead to its own files, and never to the host's. So with
   // a root, the result is resolved, and "" if there is no such file. `follow`
   // applies to a link in the last component.
   std::string RealPath(const std::string& path, bool follow = true) const {
-    return root.empty() ? Location(path) : RealPathInRoot(root, path, follow);
+    return root.empty() ? PathForMessages(path)
+                        : RealPathInRoot(root, path, follow);
   }
   // The unresolved path, for error messages. It is not safe to open.
-  std::string Location(const std::string& path) const {
-    if (!root.empty() || project.empty() ||
+  std::string PathForMessages(const std::string& path) const {
+    if (!root.empty() || project_directory.empty() ||
         !IsAtOrUnder(path, kProjectDirectory)) {
       return root + path;
     }
-    return project + path.substr(Slice(kProjectDirectory).size());
+    return project_directory + path.substr(Slice(kProjectDirectory).size());
   }
   bool operator==(const HostView&) const = default;
 };
@@ -51,13 +53,13 @@ struct HostView {
 // What guests have used of the host, by guest path.
 struct HostUsage {
   HostView view{};
-  StringSet shown{};          // the mounts, besides the system's directories
+  StringSet exposed_paths{};  // the mounts, besides the system's directories
   bool mounts_system = true;  // false if all nodes have images
-  StringSet opened{};         // regular files that were opened or executed
-  StringSet listed{};
-  StringSet missing{};  // in the project: paths that were not found
+  StringSet opened_files{};   // regular files that were opened or executed
+  StringSet listed_directories{};
+  StringSet missing_paths{};  // in the project: paths that were not found
   // Only in an audited run: all paths of syscalls, not normalised.
-  StringSet looked_up{};
+  StringSet looked_up_paths{};
 };
 
 // A read-only file or directory of the host in a container.
@@ -70,7 +72,7 @@ struct BindMount {
 // A directory or file of the node's disk in a container.
 struct Volume {
   std::string target{};
-  std::string on_disk{};  // "/NAME" or "/NAME/PATH"; "": the whole disk
+  std::string path_on_disk{};  // "/NAME" or "/NAME/PATH"; "": the whole disk
   // The real path of its first contents. Empty or missing: an empty directory.
   std::string source{};
   std::string host_path{};  // the guest path of `source`, if that is the host's

@@ -21,7 +21,8 @@ std::optional<std::uint64_t> FindRandomDevice(const std::string& path) {
 void RandomDevicePatcher::Patch(const Sandbox& sandbox, Tracee& tracee,
                                 const CodeMapping& mapping,
                                 const std::string& image) {
-  const auto [known, is_new] = offsets_.try_emplace(image + mapping.path);
+  const auto [known, is_new] =
+      function_offset_by_file_.try_emplace(image + mapping.path);
   if (is_new) {
     const Descriptor file = sandbox.OpenRegular(mapping.path);
     known->second = FindRandomDevice(OwnDescriptorPath(file.get()));
@@ -29,7 +30,7 @@ void RandomDevicePatcher::Patch(const Sandbox& sandbox, Tracee& tracee,
   if (!known->second || *known->second - mapping.offset >= mapping.size) return;
   std::uint64_t at = mapping.address + *known->second - mapping.offset;
   for (const std::uint64_t word : cpu::GetrandomStubCode()) {
-    tracee.Patch(at, word);
+    tracee.PatchWord(at, word);
     at += sizeof word;
   }
 }

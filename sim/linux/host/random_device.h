@@ -33,7 +33,7 @@ class RandomDevicePatcher {
 
  private:
   // Where the function is in each file that was seen.
-  StringMap<std::optional<std::uint64_t>> offsets_;
+  StringMap<std::optional<std::uint64_t>> function_offset_by_file_;
 };
 
 }  // namespace wringer::sim::guest

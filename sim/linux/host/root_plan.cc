@@ -86,7 +86,7 @@ StringSet DirectoriesToExtend(const BindMount& mount,
 
 class RootPlanner {
  public:
-  using Kind = RootStep::Kind;
+  using Kind = RootSetupStep::Kind;
 
   explicit RootPlanner(const HostView& view) : view_(view) {}
 
@@ -110,7 +110,7 @@ class RootPlanner {
     struct stat status{};
     ::fstat(mount, &status);
     Add(S_ISDIR(status.st_mode) ? Kind::kDirectory : Kind::kMountPoint, path);
-    steps_.push_back({Kind::kAttach, path, "", mount});
+    steps_.push_back({Kind::kAttachMount, path, "", mount});
     if (read_only) read_only_.push_back(path);
     directories_.clear();
   }
@@ -155,17 +155,17 @@ class RootPlanner {
     for (const std::string& path : std::exchange(read_only_, {}))
       steps_.push_back({Kind::kMakeReadOnly, path});
   }
-  std::vector<RootStep> TakeSteps() { return std::move(steps_); }
+  std::vector<RootSetupStep> TakeSteps() { return std::move(steps_); }
 
  private:
   const HostView& view_;
-  std::vector<RootStep> steps_;
+  std::vector<RootSetupStep> steps_;
   StringSet directories_;               // for which there is a step
   std::vector<std::string> read_only_;  // mounts that are still writable
 };
 
 void PlanDevices(RootPlanner* plan) {
-  using Kind = RootStep::Kind;
+  using Kind = RootSetupStep::Kind;
   for (const std::string name : {"null", "zero", "full", "random", "urandom"}) {
     plan->Add(Kind::kFile, "/dev/" + name);
     plan->Add(Kind::kBind, "/dev/" + name,
@@ -178,7 +178,7 @@ void PlanDevices(RootPlanner* plan) {
 }
 
 void PlanProc(RootPlanner* plan) {
-  using Kind = RootStep::Kind;
+  using Kind = RootSetupStep::Kind;
   plan->Mount(Kind::kProcfs, kRealProcDirectory);
   // The supervisor adds a link for each further process.
   plan->Mount(Kind::kTmpfs, "/proc", "size=16m");
@@ -200,7 +200,7 @@ void PlanMounts(const Container& container, const std::vector<int>& volumes,
   }
   for (const std::string& path : container.tmpfs)
     mounts[path] = [=] {
-      plan->Mount(RootStep::Kind::kTmpfs, path, "size=4g");
+      plan->Mount(RootSetupStep::Kind::kTmpfs, path, "size=4g");
     };
   for (std::size_t i = 0; i < volumes.size(); ++i) {
     mounts[container.volumes[i].target] = [&, i] {
@@ -231,7 +231,7 @@ void ExposeEtcEntries(const StringMap<std::string>& files, RootPlanner* plan) {
 // A file can be mounted only over an existing one. If the host lacks a file
 // that guests need, /etc is rebuilt entry by entry, which takes longer.
 void PlanEtc(const StringMap<std::string>& files, RootPlanner* plan) {
-  using Kind = RootStep::Kind;
+  using Kind = RootSetupStep::Kind;
   const auto is_on_host = [plan](const std::string& path) {
     std::error_code error;
     return std::filesystem::is_regular_file(
@@ -303,7 +303,7 @@ bool EnterImage(const char* options, const char* label) {
 }
 
 // Process 1 runs no code of its own, so two headers are enough.
-std::string EmptyProgram() {
+std::string MinimalElfProgram() {
   constexpr std::uint64_t kBase = 0x400000;
   struct Program {
     Elf64_Ehdr file;
@@ -369,11 +369,11 @@ std::vector<std::string> VisibleDirectories(
   return folders;
 }
 
-std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_directories,
-                               const StringMap<std::string>& files,
-                               const std::string& data_directory,
-                               const HostView& view) {
-  using Kind = RootStep::Kind;
+std::vector<RootSetupStep> PlanRoot(
+    const std::vector<std::string>& host_directories,
+    const StringMap<std::string>& files, const std::string& data_directory,
+    const HostView& view) {
+  using Kind = RootSetupStep::Kind;
   RootPlanner plan(view);
   plan.Add(Kind::kEnterEmptyRoot, kHostRoot);
   plan.Mount(Kind::kTmpfs, data_directory, "mode=700,size=16g");
@@ -392,15 +392,14 @@ std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_directories,
   }
   // These come last, so that their depth changes no other inode number.
   for (const std::string& path : host_directories) plan.Expose(path);
-  plan.Add(Kind::kSeal, kHostRoot);
+  plan.Add(Kind::kUnmountHostAndLockRoot, kHostRoot);
   return plan.TakeSteps();
 }
 
-std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
-                                        const std::vector<int>& volumes,
-                                        const StringMap<std::string>& files,
-                                        const HostView& view) {
-  using Kind = RootStep::Kind;
+std::vector<RootSetupStep> PlanContainerRoot(
+    const Container& container, int layer, const std::vector<int>& volumes,
+    const StringMap<std::string>& files, const HostView& view) {
+  using Kind = RootSetupStep::Kind;
   RootPlanner plan(view);
   plan.Add(Kind::kEnterEmptyRoot, kHostRoot);
   plan.Attach(layer, "/layer", /*read_only=*/false);
@@ -432,7 +431,7 @@ std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
       plan.Add(Kind::kReplaceFile, path, text);
     }
   }
-  plan.Add(Kind::kProgram, kInitProgram, EmptyProgram());
+  plan.Add(Kind::kExecutableFile, kInitProgram, MinimalElfProgram());
   if (container.working_directory != "/") {
     plan.Add(Kind::kDirectory, container.working_directory);
   }
@@ -463,42 +462,42 @@ StringSet HostPathsAroundMountPoints(const Container& container,
   return paths;
 }
 
-bool ExecuteRootStep(const RootStep& step, const char* label) {
+bool ExecuteRootStep(const RootSetupStep& step, const char* label) {
   const char* path = step.path.c_str();
-  const char* from = step.from.c_str();
+  const char* from = step.source.c_str();
   switch (step.kind) {
-    case RootStep::Kind::kEnterEmptyRoot:
+    case RootSetupStep::Kind::kEnterEmptyRoot:
       return EnterEmptyRoot(path, label);
-    case RootStep::Kind::kDirectory:
+    case RootSetupStep::Kind::kDirectory:
       return CreateDirectories(path);
-    case RootStep::Kind::kFile:
-      return CreateFileWithContents(path, step.from);
-    case RootStep::Kind::kLink:
+    case RootSetupStep::Kind::kFile:
+      return CreateFileWithContents(path, step.source);
+    case RootSetupStep::Kind::kLink:
       return ::symlink(from, path) == 0;
-    case RootStep::Kind::kTmpfs:
+    case RootSetupStep::Kind::kTmpfs:
       return ::mount(label, path, "tmpfs", MS_NOATIME, from) == 0;
-    case RootStep::Kind::kBind:
+    case RootSetupStep::Kind::kBind:
       return BindReadOnly(from, path);
-    case RootStep::Kind::kProcfs:
+    case RootSetupStep::Kind::kProcfs:
       return ::mount(label, path, "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
                      "subset=pid") == 0;
-    case RootStep::Kind::kMakeReadOnly:
+    case RootSetupStep::Kind::kMakeReadOnly:
       return MakeReadOnly(AT_FDCWD, path, 0);
-    case RootStep::Kind::kAttach:
-      return AttachMount(step.mount, path);
-    case RootStep::Kind::kEnterImage:
+    case RootSetupStep::Kind::kAttachMount:
+      return AttachMount(step.mount_descriptor, path);
+    case RootSetupStep::Kind::kEnterImage:
       return EnterImage(from, label);
-    case RootStep::Kind::kReplaceFile:
+    case RootSetupStep::Kind::kReplaceFile:
       ::unlink(path);
-      return CreateFileWithContents(path, step.from);
-    case RootStep::Kind::kProgram:
+      return CreateFileWithContents(path, step.source);
+    case RootSetupStep::Kind::kExecutableFile:
       ::unlink(path);
-      return CreateFileWithContents(path, step.from, 0755);
-    case RootStep::Kind::kMountPoint:
+      return CreateFileWithContents(path, step.source, 0755);
+    case RootSetupStep::Kind::kMountPoint:
       return CreateFileWithContents(path, "") || errno == EEXIST;
-    case RootStep::Kind::kUnmountHost:
+    case RootSetupStep::Kind::kUnmountHost:
       return ::umount2(path, MNT_DETACH) == 0 && ::rmdir(path) == 0;
-    case RootStep::Kind::kSeal:
+    case RootSetupStep::Kind::kUnmountHostAndLockRoot:
       return ::umount2(path, MNT_DETACH) == 0 && ::rmdir(path) == 0 &&
              MakeReadOnly(AT_FDCWD, "/", 0);
   }

@@ -26,28 +26,29 @@ inline constexpr char kInitProgram[] = "/.wringer/init";
 inline constexpr std::uint64_t kGuestMemoryBytes = std::uint64_t{4} << 30;
 inline constexpr unsigned kOpenTreeClone = 1;  // OPEN_TREE_CLONE
 
-struct RootStep {
+struct RootSetupStep {
   enum class Kind : std::uint8_t {
     kEnterEmptyRoot,  // the host's root is then at `path`
     kDirectory,
-    kFile,   // with the contents `from`
-    kLink,   // to `from`
-    kTmpfs,  // with the options `from`
-    kBind,   // `from`, read-only
+    kFile,   // with the contents `source`
+    kLink,   // to `source`
+    kTmpfs,  // with the options `source`
+    kBind,   // `source`, read-only
     kProcfs,
-    kAttach,        // `mount`
-    kMakeReadOnly,  // the mount at `path`
-    kEnterImage,    // an overlay with the options `from` becomes the root
-    kReplaceFile,   // like kFile, but `path` may exist
-    kProgram,       // like kReplaceFile, but executable
-    kMountPoint,    // an empty file, unless `path` exists
-    kUnmountHost,   // like kSeal, but our root stays writable
-    kSeal,  // unmounts the host's root at `path`, and makes ours read-only
+    kAttachMount,     // `mount_descriptor`
+    kMakeReadOnly,    // the mount at `path`
+    kEnterImage,      // an overlay with the options `source` becomes the root
+    kReplaceFile,     // like kFile, but `path` may exist
+    kExecutableFile,  // like kReplaceFile, but executable
+    kMountPoint,      // an empty file, unless `path` exists
+    kUnmountHost,  // like kUnmountHostAndLockRoot, but our root stays writable
+    // Unmounts the host's root at `path`, and makes ours read-only.
+    kUnmountHostAndLockRoot,
   };
   Kind kind = Kind::kDirectory;
   std::string path{};
-  std::string from{};
-  int mount = -1;  // a descriptor from Storage::Mount
+  std::string source{};
+  int mount_descriptor = -1;  // a descriptor from SharedTmpfs::Mount
 };
 
 // The directories of the host that guests see: the system's, and
@@ -57,17 +58,16 @@ std::vector<std::string> VisibleDirectories(
 
 // `host_directories` are absolute. `files` has the texts of read-only files, by
 // absolute path. Those in /etc replace the host's.
-std::vector<RootStep> PlanRoot(const std::vector<std::string>& host_directories,
-                               const StringMap<std::string>& files,
-                               const std::string& data_directory,
-                               const HostView& view = {});
+std::vector<RootSetupStep> PlanRoot(
+    const std::vector<std::string>& host_directories,
+    const StringMap<std::string>& files, const std::string& data_directory,
+    const HostView& view = {});
 // The same with an image. Of `files`, it leaves out those in /etc that describe
 // users or libraries, because the image has its own. `layer` is a mount for the
 // changes to the image, and `volumes` has one for each of the container's.
-std::vector<RootStep> PlanContainerRoot(const Container& container, int layer,
-                                        const std::vector<int>& volumes,
-                                        const StringMap<std::string>& files,
-                                        const HostView& view);
+std::vector<RootSetupStep> PlanContainerRoot(
+    const Container& container, int layer, const std::vector<int>& volumes,
+    const StringMap<std::string>& files, const HostView& view);
 
 // The mount points and the working directory. They are created if they are
 // missing, also inside read-only mounts.
@@ -79,7 +79,7 @@ StringSet HostPathsAroundMountPoints(const Container& container,
 // Async-signal-safe. Returns false and sets errno on failure. REQUIRES: the
 // caller has its own mount namespace. `label` is the source that the host sees
 // for a new file system.
-bool ExecuteRootStep(const RootStep& step, const char* label);
+bool ExecuteRootStep(const RootSetupStep& step, const char* label);
 
 }  // namespace wringer::sim::guest
 

@@ -59,7 +59,7 @@ absl::Status StartError(Slice action, int error, const char* remedy) {
 
 // What process 1 tells the supervisor if it cannot start.
 struct StartFailure {
-  std::size_t step = 0;  // index in SandboxPlan::root, or its size
+  std::size_t step = 0;  // index in SandboxPlan::root_steps, or its size
   int error = 0;
 };
 
@@ -120,18 +120,18 @@ void SkipProcessIds(int last) {
   SkipProcessIds(plan.last_pid);
   ::umask(022);
   StartFailure failure;
-  while (failure.step < plan.root.size() &&
-         ExecuteRootStep(plan.root[failure.step], label)) {
+  while (failure.step < plan.root_steps.size() &&
+         ExecuteRootStep(plan.root_steps[failure.step], label)) {
     ++failure.step;
   }
-  if (failure.step == plan.root.size() &&
+  if (failure.step == plan.root_steps.size() &&
       ::sethostname(plan.host_name.data(), plan.host_name.size()) == 0 &&
       ::chdir(plan.working_directory.c_str()) == 0 && DropCapabilities() &&
       ::syscall(SYS_close_range, 0, ~0u, CLOSE_RANGE_CLOEXEC) == 0) {
     ResetInheritedState();
     const char* const arguments[] = {"init", nullptr};
     ::prctl(PR_SET_TSC, PR_TSC_SIGSEGV);
-    errno = InstallSyscallFilter(plan.filter);
+    errno = InstallSyscallFilter(plan.seccomp_filter);
     const char* const program = plan.container ? kInitProgram : kShell;
     if (errno == 0) ::syscall(SYS_execve, program, arguments, arguments + 1);
   }
@@ -156,13 +156,13 @@ absl::Status MapUser(pid_t init, int user) {
 
 absl::Status InitFailureStatus(const SandboxPlan& plan,
                                const Descriptor& channel) {
-  StartFailure failure{plan.root.size(), ESRCH};
+  StartFailure failure{plan.root_steps.size(), ESRCH};
   ::recv(channel.get(), &failure, sizeof failure, MSG_DONTWAIT);
-  if (failure.step == plan.root.size()) {
+  if (failure.step == plan.root_steps.size()) {
     return StartError("start a traced process", failure.error, kKernelRemedy);
   }
-  const RootStep& step = plan.root[failure.step];
-  if (step.kind == RootStep::Kind::kEnterImage) {
+  const RootSetupStep& step = plan.root_steps[failure.step];
+  if (step.kind == RootSetupStep::Kind::kEnterImage) {
     return StartError("mount an image", failure.error, kOverlayRemedy);
   }
   return StartError(absl::StrCat("create ", step.path, " for the guests"),
@@ -198,7 +198,7 @@ absl::StatusOr<Tracee> ForkInit(const SandboxPlan& plan) {
   }
   ::send(channel.get(), "g", 1, MSG_NOSIGNAL);
   Tracee init(id);
-  while (init.stop() != Tracee::Stop::kEntry && !init.ended()) {
+  while (init.stop() != Tracee::Stop::kSyscallEntry && !init.ended()) {
     init.stop() == Tracee::Stop::kRunning ? init.Await() : init.Continue();
   }
   if (!init.ended()) return init;
@@ -270,7 +270,7 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Sandbox::Start(
   WR_ASSIGN_OR_RETURN(const Tracee init, ForkInit(plan));
   std::unique_ptr<Sandbox> sandbox(new Sandbox(init));
   sandbox->container_ = plan.container;
-  sandbox->started_ = plan.root_created.value_or(started);
+  sandbox->root_created_at_ = plan.root_created_at.value_or(started);
   WR_RETURN_IF_ERROR(sandbox->SetUp(plan));
   return sandbox;
 }
@@ -297,9 +297,9 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
                               MAP_SHARED, file, 0);
   if (shared == MAP_FAILED)
     return StartError("map a file", errno, kKernelRemedy);
-  shared_ = static_cast<char*>(shared);
-  void* const after_vdso = shared_ + kVdsoBytes;
-  page_ = static_cast<SharedPage*>(after_vdso);
+  shared_mapping_ = static_cast<char*>(shared);
+  void* const after_vdso = shared_mapping_ + kVdsoBytes;
+  shared_page_ = static_cast<SharedPage*>(after_vdso);
   PrepareProgram(init_, "");
 
   const std::int64_t hub =
@@ -316,8 +316,8 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
   RunSyscallIn(init_, SYS_close, {std::uint64_t(hub)});
 
   std::vector<std::string> mounts = {"/"};
-  for (const RootStep& step : plan.root) {
-    if (step.kind == RootStep::Kind::kTmpfs) mounts.push_back(step.path);
+  for (const RootSetupStep& step : plan.root_steps) {
+    if (step.kind == RootSetupStep::Kind::kTmpfs) mounts.push_back(step.path);
   }
   mounts.push_back(kRealProcDirectory);
   for (const std::string& path : mounts) {
@@ -325,10 +325,11 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
     if (!folder) return StartError("access " + path, errno, kNamespaceRemedy);
     devices_.push_back(folder->st_dev);
   }
-  procfs_ = devices_.back();
-  for (const RootStep& step : plan.root) {
+  procfs_device_ = devices_.back();
+  for (const RootSetupStep& step : plan.root_steps) {
     struct stat status;
-    if (step.mount >= 0 && ::fstat(step.mount, &status) == 0)
+    if (step.mount_descriptor >= 0 &&
+        ::fstat(step.mount_descriptor, &status) == 0)
       devices_.push_back(status.st_dev);
   }
   // The inode numbers of an overlay are the host's.
@@ -337,7 +338,7 @@ absl::Status Sandbox::SetUp(const SandboxPlan& plan) {
 }
 
 Sandbox::~Sandbox() {
-  if (shared_ != nullptr) ::munmap(shared_, kSharedBytes);
+  if (shared_mapping_ != nullptr) ::munmap(shared_mapping_, kSharedBytes);
   if (!init_.ended()) ::kill(init_.id(), SIGKILL);
   init_.Reap();
 }
@@ -348,7 +349,7 @@ void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) const {
   const std::uint64_t stack = tracee.registers().sp();
   // The shared memory is not mapped yet, so borrow the program's first bytes.
   const auto code = tracee.Read<std::uint64_t>(entry);
-  tracee.Patch(entry, cpu::kSyscall);
+  tracee.PatchWord(entry, cpu::kSyscall);
   const auto file = std::uint64_t(PassDescriptor(
       shared_file_, tracee, OpenProcess(tracee.id()), entry, stack - 256));
   tracee.InjectSyscall(
@@ -359,7 +360,7 @@ void Sandbox::PrepareProgram(Tracee& tracee, Slice random_bytes) const {
   for (const cpu::Syscall& call : cpu::SyscallsAfterExec()) {
     tracee.InjectSyscall(entry, call.number, call.arguments);
   }
-  tracee.Patch(entry, code);
+  tracee.PatchWord(entry, code);
 
   // The stack has argc, the arguments, the environment and the auxiliary
   // vector.
@@ -403,7 +404,7 @@ absl::StatusOr<Sandbox::Shell> Sandbox::StartShell(
   const Arguments arguments =
       WriteExecArguments(tracee, program, words, environment);
   tracee.SetSignalMask(0);
-  tracee.Prepare(kSyscallInstruction, SYS_execve, arguments);
+  tracee.PrepareSyscall(kSyscallInstruction, SYS_execve, arguments);
   return shell;
 }
 
@@ -443,7 +444,7 @@ Descriptor Sandbox::OpenRegular(const std::string& path) const {
       ::open(OwnDescriptorPath(file.get()).c_str(), O_RDONLY | O_CLOEXEC));
 }
 
-std::string Sandbox::Read(const std::string& path) const {
+std::string Sandbox::ReadFile(const std::string& path) const {
   constexpr std::size_t kMaxBytes = 256 << 20;  // a sparse file costs nothing
   const Descriptor file = OpenRegular(path);
   std::string text;
@@ -455,7 +456,7 @@ std::string Sandbox::Read(const std::string& path) const {
   return text;
 }
 
-std::vector<std::string> Sandbox::List(const std::string& path) const {
+std::vector<std::string> Sandbox::ListDirectory(const std::string& path) const {
   const Descriptor directory = Open(path, O_PATH | O_DIRECTORY);
   std::vector<std::string> names;
   std::error_code error;
@@ -515,14 +516,14 @@ void Sandbox::PinInode(const std::string& path) {
     struct stat status;
     // With xino, the highest bits mark a file of the lower layer.
     if (::fstat(file.get(), &status) == 0 && status.st_ino >> 56 != 0) {
-      pinned_.try_emplace(status.st_ino, std::move(file));
+      pinned_inodes_.try_emplace(status.st_ino, std::move(file));
     }
   }
 }
 
 bool Sandbox::IsAfterRootCreation(const timespec& time) const {
   return std::pair(time.tv_sec, time.tv_nsec) >=
-         std::pair(started_.tv_sec, started_.tv_nsec);
+         std::pair(root_created_at_.tv_sec, root_created_at_.tv_nsec);
 }
 
 int Sandbox::NumberOfDevice(dev_t device) const {

@@ -29,12 +29,12 @@ namespace wringer::sim::guest {
 struct SandboxPlan {
   std::string host_name{};
   std::string working_directory{};
-  std::vector<RootStep> root{};
-  std::vector<sock_filter> filter{};  // it must trap execve
+  std::vector<RootSetupStep> root_steps{};
+  std::vector<sock_filter> seccomp_filter{};  // it must trap execve
   int last_pid = 1;  // the first command gets the process id after this one
-  std::optional<Container> container{};  // if `root` is planned for one
-  // Set if the root is reused: the earlier sandbox's root_created.
-  std::optional<timespec> root_created{};
+  std::optional<Container> container{};  // if `root_steps` is planned for one
+  // Set if the root is reused: the earlier sandbox's root_created_at.
+  std::optional<timespec> root_created_at{};
 };
 
 // The source of a node's mounts. A sweep finds the memory of each node by it
@@ -83,7 +83,7 @@ class Sandbox {
   // vDSO the program's, hides the real CPU, and replaces the 16 bytes of
   // AT_RANDOM.
   void PrepareProgram(Tracee& tracee, Slice random_bytes) const;
-  SharedPage& page() const { return *page_; }
+  SharedPage& shared_page() const { return *shared_page_; }
 
   // Connects a new Unix stream socket of a guest to the supervisor, and returns
   // the supervisor's end, which does not block.
@@ -99,16 +99,16 @@ class Sandbox {
   // Open for reading; invalid unless it is a regular file.
   Descriptor OpenRegular(const std::string& path) const;
   // At most 256 MiB of a regular file; otherwise "".
-  std::string Read(const std::string& path) const;
+  std::string ReadFile(const std::string& path) const;
   // The names in a directory, sorted.
-  std::vector<std::string> List(const std::string& path) const;
+  std::vector<std::string> ListDirectory(const std::string& path) const;
   // These do nothing on an error. The directory is writable for all.
   void MakeDirectory(const std::string& path) const;
   void MakeLink(const std::string& target, const std::string& path) const;
   void Remove(const std::string& path) const;
   // Numbers the file systems that belong to this sandbox from 1; 0 for others.
   int NumberOfDevice(dev_t device) const;
-  bool IsProcfs(dev_t device) const { return device == procfs_; }
+  bool IsProcfs(dev_t device) const { return device == procfs_device_; }
   // Follows symbolic links as the guests do. Nothing if there is no such file.
   // `flags` may be O_NOFOLLOW.
   std::optional<struct stat> Stat(const std::string& path, int flags = 0) const;
@@ -124,8 +124,8 @@ class Sandbox {
   // keeps the inode number of a changed file only while the kernel caches it.
   void PinInode(const std::string& path);
   // The real time of the first start with this root.
-  timespec root_created() const { return started_; }
-  // True if the real `time` is at or after root_created().
+  timespec root_created_at() const { return root_created_at_; }
+  // True if the real `time` is at or after root_created_at().
   bool IsAfterRootCreation(const timespec& time) const;
 
  private:
@@ -136,15 +136,15 @@ class Sandbox {
 
   Tracee init_;
   std::optional<Container> container_;
-  std::map<ino_t, Descriptor> pinned_;
-  timespec started_{};
+  std::map<ino_t, Descriptor> pinned_inodes_;
+  timespec root_created_at_{};
   Descriptor shared_file_;
-  char* shared_ = nullptr;
-  SharedPage* page_ = nullptr;
+  char* shared_mapping_ = nullptr;
+  SharedPage* shared_page_ = nullptr;
   Descriptor listener_;  // listens in the sandbox's network namespace
   Descriptor root_;
   std::vector<dev_t> devices_;
-  dev_t procfs_ = 0;
+  dev_t procfs_device_ = 0;
 };
 
 }  // namespace wringer::sim::guest

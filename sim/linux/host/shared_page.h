@@ -20,7 +20,7 @@ struct SharedPage {
   Nanos wall_minus_monotonic;
   // At 0, a reading is a trapped call. So a loop that polls the clock lets
   // other threads run.
-  std::int64_t readings_left;
+  std::int64_t reads_until_trap;
   char scratch[256];  // for arguments of the supervisor's calls; always stale
 };
 
@@ -41,7 +41,7 @@ inline constexpr std::size_t kVdsoBytes = 4096;
 inline constexpr std::size_t kSharedBytes = kVdsoBytes + 4096;
 inline constexpr std::uint64_t kScratchAddress =
     kVdsoAddress + kVdsoBytes + offsetof(SharedPage, scratch);
-// A syscall instruction, for Tracee::Inject. An invalid one follows it.
+// A syscall instruction, for Tracee::InjectSyscall. An invalid one follows it.
 inline constexpr std::uint64_t kSyscallInstruction = kVdsoAddress + 2048;
 
 // Returns kSharedBytes: the vDSO as an ELF image, and an empty page.

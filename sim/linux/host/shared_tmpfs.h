@@ -22,9 +22,10 @@ class SharedTmpfs {
 
   // The top directory, for the supervisor. Use it only while no guest can.
   std::string path() const;
-  // A detached mount of `below`, such as "/a/b", for RootStep::mount. "" is the
-  // top directory. Creates missing directories. Fails if the path has a
-  // symbolic link, which could lead to the host.
+  // A detached mount of `below`, such as "/a/b", for
+  // RootSetupStep::mount_descriptor. "" is the top directory. Creates missing
+  // directories. Fails if the path has a symbolic link, which could lead to the
+  // host.
   absl::StatusOr<Descriptor> Mount(const std::string& below) const;
 
  private:

@@ -81,8 +81,8 @@ class LoopProbe {
   Event Resume(bool steps);
   // Runs to the breakpoint, and adds the pages that are written to `written_`.
   bool RunToBreakpoint();
-  std::string Registers() const;
-  std::string State() const;
+  std::string RegisterSnapshot() const;
+  std::string StateSnapshot() const;
   // Brent's cycle detection over `snapshot()` at the visits. It starts again
   // whenever another page is written.
   template <typename Snapshot>
@@ -91,7 +91,7 @@ class LoopProbe {
   // Removes `right` from all mappings below `limit`.
   bool RevokeAccess(int right, std::uint64_t limit);
   void RestoreProtections();
-  const Mapping* RevokedAt(std::uint64_t address) const;
+  const Mapping* RevokedMappingAt(std::uint64_t address) const;
   std::optional<std::uint64_t> FindLowestInstruction();
   // Sets `counters_` to the words that grow from visit to visit.
   void FindCounters();
@@ -106,7 +106,7 @@ class LoopProbe {
   std::vector<std::uint64_t> counters_;  // addresses
   std::uint64_t breakpoint_ = 0;
   std::uint64_t fault_ = 0;
-  bool lost_track_ = false;  // the last Visit has failed
+  bool lost_track_ = false;  // the last RunToBreakpoint has failed
   bool is_periodic_ = false;
 };
 
@@ -121,7 +121,8 @@ LoopProbe::~LoopProbe() {
 
 LoopProbe::Event LoopProbe::Resume(bool steps) {
   if (steps) {
-    if (!cpu::CanStep(tracee_.NextInstruction())) return Event::kOtherStop;
+    if (!cpu::CanSingleStep(tracee_.NextInstruction()))
+      return Event::kOtherStop;
     tracee_.Step();
   } else {
     // Until the cycle is proven, the thread may never reach the breakpoint.
@@ -136,7 +137,7 @@ LoopProbe::Event LoopProbe::Resume(bool steps) {
       }
     }
   }
-  if (tracee_.stop() == Stop::kExit) tracee_.PostponeSyscall();
+  if (tracee_.stop() == Stop::kSyscallExit) tracee_.PostponeSyscall();
   if (tracee_.stop() != Stop::kSignal) return Event::kOtherStop;
   const siginfo_t info = tracee_.SignalInfo();
   if (info.si_signo == SIGTRAP) {
@@ -150,7 +151,7 @@ LoopProbe::Event LoopProbe::Resume(bool steps) {
   fault_ = reinterpret_cast<std::uint64_t>(info.si_addr);
   const bool is_ours = info.si_signo == SIGSEGV &&
                        info.si_code == SEGV_ACCERR &&
-                       RevokedAt(fault_) != nullptr;
+                       RevokedMappingAt(fault_) != nullptr;
   return is_ours ? Event::kProtectionFault : Event::kOtherStop;
 }
 
@@ -161,7 +162,7 @@ bool LoopProbe::RunToBreakpoint() {
     const std::uint64_t page = PageOf(fault_);
     if (written_.size() == kMaxWrittenPages || !written_.insert(page).second ||
         !Protect(page, page + kProtectionPageBytes,
-                 RevokedAt(page)->protection())) {
+                 RevokedMappingAt(page)->protection())) {
       return false;
     }
   }
@@ -169,7 +170,7 @@ bool LoopProbe::RunToBreakpoint() {
   return !lost_track_;
 }
 
-std::string LoopProbe::Registers() const {
+std::string LoopProbe::RegisterSnapshot() const {
   return tracee_.registers().ComparisonKey(
              /*ignores_low_bits=*/!counters_.empty()) +
          cpu::VectorRegisters(tracee_.id());
@@ -177,8 +178,8 @@ std::string LoopProbe::Registers() const {
 
 // A page that does not change within the cycle has no effect on the order of
 // the states. So it does not matter that `written_` may have such pages.
-std::string LoopProbe::State() const {
-  std::string state = Registers();
+std::string LoopProbe::StateSnapshot() const {
+  std::string state = RegisterSnapshot();
   for (const std::uint64_t page : written_) {
     std::string bytes = tracee_.ReadBytes(page, kProtectionPageBytes);
     bytes.resize(kProtectionPageBytes);
@@ -236,7 +237,7 @@ void LoopProbe::RestoreProtections() {
   }
 }
 
-const Mapping* LoopProbe::RevokedAt(std::uint64_t address) const {
+const Mapping* LoopProbe::RevokedMappingAt(std::uint64_t address) const {
   const auto found = std::find_if(
       revoked_.begin(), revoked_.end(),
       [&](const Mapping& mapping) { return mapping.contains(address); });
@@ -247,12 +248,12 @@ std::int64_t LoopProbe::FindCycle(std::int64_t register_checks,
                                   std::int64_t state_checks) {
   // Comparing the registers first is cheap, and rules out most computations.
   if (IsInOurVdso(pc()) || !SetBreakpoint(pc()) ||
-      FindPeriod(register_checks, [this] { return Registers(); }) == 0) {
+      FindPeriod(register_checks, [this] { return RegisterSnapshot(); }) == 0) {
     return 0;
   }
   mappings_ = ParseMemoryMap(ReadText(tracee_.ProcPath("maps")));
   if (!RevokeAccess(PROT_WRITE, ~std::uint64_t{0})) return 0;
-  const auto state = [this] { return State(); };
+  const auto state = [this] { return StateSnapshot(); };
   std::int64_t period = FindPeriod(state_checks, state);
   if (period == 0 && !lost_track_) {
     FindCounters();
@@ -298,7 +299,7 @@ void LoopProbe::FindCounters() {
 }
 
 bool LoopProbe::IsOnlyIncremented(std::uint64_t counter) {
-  const std::string start = State();
+  const std::string start = StateSnapshot();
   auto value = tracee_.Read<std::uint64_t>(counter);
   // Near the sign bit, or near the next stride, the host's speed would matter.
   if (value >> 62 != 0 || value % kCounterStride >= kCounterStride / 2 ||
@@ -311,14 +312,15 @@ bool LoopProbe::IsOnlyIncremented(std::uint64_t counter) {
     const std::uint64_t before =
         std::exchange(value, tracee_.Read<std::uint64_t>(counter));
     // A change that the watchpoint has missed shows that it does not work.
-    if (tracee_.HitWatchpoint() ? !cpu::IsIncrement(tracee_.ReadBytes(
+    if (tracee_.HitWatchpoint() ? !cpu::IsMemoryIncrement(tracee_.ReadBytes(
                                       instruction, cpu::kMaxDecodedBytes)) ||
                                       value - before > kMaxIncrement
                                 : value != before) {
       break;
     }
     // This also removes the watchpoint.
-    if (pc() == breakpoint_ && State() == start) return SetBreakpoint(pc());
+    if (pc() == breakpoint_ && StateSnapshot() == start)
+      return SetBreakpoint(pc());
   }
   return false;
 }
@@ -326,12 +328,12 @@ bool LoopProbe::IsOnlyIncremented(std::uint64_t counter) {
 // Runs through the cycle once. All code up to the lowest page so far is not
 // executable, and only that page is single-stepped.
 std::optional<std::uint64_t> LoopProbe::FindLowestInstruction() {
-  const std::string start = State();
+  const std::string start = StateSnapshot();
   std::uint64_t lowest = pc();
   if (!RevokeAccess(PROT_EXEC, PageOf(lowest) + kProtectionPageBytes))
     return std::nullopt;
   const auto set_executable = [this](std::uint64_t address, bool executable) {
-    const int protection = RevokedAt(address)->protection();
+    const int protection = RevokedMappingAt(address)->protection();
     return Protect(PageOf(address), PageOf(address) + kProtectionPageBytes,
                    executable ? protection : protection & ~PROT_EXEC);
   };
@@ -354,7 +356,8 @@ std::optional<std::uint64_t> LoopProbe::FindLowestInstruction() {
     }
     // On arm64, the fault of a closed page comes before the breakpoint's trap.
     const bool has_arrived = event == Event::kTrap || pc() != from;
-    if (has_arrived && pc() == breakpoint_ && State() == start) return lowest;
+    if (has_arrived && pc() == breakpoint_ && StateSnapshot() == start)
+      return lowest;
   }
   return std::nullopt;
 }
@@ -364,13 +367,13 @@ bool LoopProbe::MoveToCanonicalPoint() {
   const std::optional<std::uint64_t> lowest = FindLowestInstruction();
   RestoreProtections();
   if (!lowest || !SetBreakpoint(*lowest) || !RunToBreakpoint()) return false;
-  const std::string first = State();
+  const std::string first = StateSnapshot();
   std::string smallest = first;
   std::int64_t smallest_at = 0;
   std::int64_t period = 1;
   for (;; ++period) {
     if (period == kMaxSearchStops || !RunToBreakpoint()) return false;
-    std::string state = State();
+    std::string state = StateSnapshot();
     if (state == first) break;
     if (state > smallest) continue;
     smallest = std::move(state);
@@ -378,7 +381,7 @@ bool LoopProbe::MoveToCanonicalPoint() {
   }
   while (smallest_at-- > 0 && RunToBreakpoint()) {
   }
-  if (State() != smallest) return false;
+  if (StateSnapshot() != smallest) return false;
   for (const std::uint64_t counter : counters_) {
     const auto value = tracee_.Read<std::uint64_t>(counter);
     tracee_.Write(counter, value - value % kCounterStride + kCounterStride);
@@ -391,18 +394,18 @@ bool LoopProbe::MoveToCanonicalPoint() {
 
 }  // namespace
 
-SpinDetector::Finding SpinDetector::Poll(Tracee& tracee) {
+SpinDetector::PollResult SpinDetector::Poll(Tracee& tracee) {
   const Nanos cpu_time = tracee.CpuTime();
   if (!first_cpu_time_) first_cpu_time_ = cpu_time;
   const Nanos used = cpu_time - *first_cpu_time_;
-  if (used > limit_) return Finding::kOverCpuLimit;
-  if (used <= next_probe_) {
+  if (used > cpu_limit_) return PollResult::kOverCpuLimit;
+  if (used <= next_probe_cpu_time_) {
     tracee.Await();
-    return Finding::kNoSpin;
+    return PollResult::kNoSpin;
   }
   // Probes are slow, so they become rarer in a long computation.
-  next_probe_ = 2 * used;
-  if (tracee.Interrupt() != Stop::kTrap) return Finding::kNoSpin;
+  next_probe_cpu_time_ = 2 * used;
+  if (tracee.Interrupt() != Stop::kTrap) return PollResult::kNoSpin;
   // A fault resets an ignored signal, and a pending one would be delivered.
   const ThreadStatus status = tracee.Status();
   if (((status.ignored | status.pending) & kProbeSignals) == 0) {
@@ -412,10 +415,11 @@ SpinDetector::Finding SpinDetector::Poll(Tracee& tracee) {
         probe.FindCycle(known + used / kCpuTimePerRegisterCheck,
                         known + used / kCpuTimePerStateCheck);
     search_effort_ = period != 0 ? period : search_effort_ / 2;
-    if (period != 0 && probe.MoveToCanonicalPoint()) return Finding::kSpinning;
+    if (period != 0 && probe.MoveToCanonicalPoint())
+      return PollResult::kSpinning;
   }
   tracee.Continue();
-  return Finding::kNoSpin;
+  return PollResult::kNoSpin;
 }
 
 }  // namespace wringer::sim::guest

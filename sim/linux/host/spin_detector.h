@@ -26,7 +26,7 @@ namespace wringer::sim::guest {
 
 class SpinDetector {
  public:
-  enum class Finding : std::uint8_t {
+  enum class PollResult : std::uint8_t {
     kNoSpin,    // the thread runs on, or has stopped for a reason of its own
     kSpinning,  // it is stopped at the canonical point of an endless loop
     kOverCpuLimit,  // it runs, and has used more CPU time than `limit`
@@ -35,16 +35,16 @@ class SpinDetector {
   // `*effort` remembers for a thread how long its last loop was, so that the
   // next one is found sooner. It starts at 0, and affects only real time.
   SpinDetector(Nanos limit, std::int64_t* effort)
-      : limit_(limit), search_effort_(*effort) {}
+      : cpu_limit_(limit), search_effort_(*effort) {}
 
   // Usually waits for about 10 ms. REQUIRES: the thread is running.
-  Finding Poll(Tracee& tracee);
+  PollResult Poll(Tracee& tracee);
 
  private:
-  const Nanos limit_;
+  const Nanos cpu_limit_;
   std::int64_t& search_effort_;
   std::optional<Nanos> first_cpu_time_;
-  Nanos next_probe_ = 0;  // in CPU time since the first look
+  Nanos next_probe_cpu_time_ = 0;  // in CPU time since the first look
 };
 
 }  // namespace wringer::sim::guest

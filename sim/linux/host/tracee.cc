@@ -29,7 +29,7 @@ long Ptrace(int request, pid_t thread, Address address = 0, Data data = 0) {
   return ::syscall(SYS_ptrace, request, thread, address, data);
 }
 
-sigset_t ChildSignal() {
+sigset_t SigchldSet() {
   sigset_t set;
   ::sigemptyset(&set);
   ::sigaddset(&set, SIGCHLD);
@@ -38,7 +38,7 @@ sigset_t ChildSignal() {
 
 // Returns false if no child has changed its state within `wait`.
 bool SleepUntilChildChanges(Nanos wait) {
-  const sigset_t set = ChildSignal();
+  const sigset_t set = SigchldSet();
   const timespec step{0, wait};
   return ::sigtimedwait(&set, nullptr, &step) > 0;
 }
@@ -55,21 +55,21 @@ std::uint64_t StatusField(const std::string& status, const char* name,
 }  // namespace
 
 TracingScope::TracingScope() {
-  ::sched_getaffinity(0, sizeof cpus_, &cpus_);
+  ::sched_getaffinity(0, sizeof saved_cpu_affinity_, &saved_cpu_affinity_);
   cpu_set_t one{};
   CPU_SET(std::size_t(::sched_getcpu()), &one);
   ::sched_setaffinity(0, sizeof one, &one);
-  const sigset_t set = ChildSignal();
-  ::sigprocmask(SIG_BLOCK, &set, &signals_);
+  const sigset_t set = SigchldSet();
+  ::sigprocmask(SIG_BLOCK, &set, &saved_signal_mask_);
   // With SIG_IGN or SA_NOCLDSTOP, a stop would send no signal.
   const struct sigaction by_default{};
-  ::sigaction(SIGCHLD, &by_default, &on_child_);
+  ::sigaction(SIGCHLD, &by_default, &saved_sigchld_action_);
 }
 
 TracingScope::~TracingScope() {
-  ::sigaction(SIGCHLD, &on_child_, nullptr);
-  ::sigprocmask(SIG_SETMASK, &signals_, nullptr);
-  ::sched_setaffinity(0, sizeof cpus_, &cpus_);
+  ::sigaction(SIGCHLD, &saved_sigchld_action_, nullptr);
+  ::sigprocmask(SIG_SETMASK, &saved_signal_mask_, nullptr);
+  ::sched_setaffinity(0, sizeof saved_cpu_affinity_, &saved_cpu_affinity_);
 }
 
 // -------------------------------------------------------------------- stops
@@ -95,23 +95,24 @@ bool Tracee::TryCollectStop() {
   }
   const int event = status >> 16;
   signal_ = WSTOPSIG(status);
-  executed_ = event == PTRACE_EVENT_EXEC;
+  stopped_at_exec_ = event == PTRACE_EVENT_EXEC;
   if (event == 0) {
-    stop_ = signal_ == (SIGTRAP | 0x80) ? Stop::kExit : Stop::kSignal;
+    stop_ = signal_ == (SIGTRAP | 0x80) ? Stop::kSyscallExit : Stop::kSignal;
   } else if (event == PTRACE_EVENT_SECCOMP) {
-    stop_ = Stop::kEntry;
+    stop_ = Stop::kSyscallEntry;
   } else if (event == PTRACE_EVENT_EXIT) {
     stop_ = Stop::kEnded;
-  } else if (event == PTRACE_EVENT_STOP || executed_) {
+  } else if (event == PTRACE_EVENT_STOP || stopped_at_exec_) {
     stop_ = Stop::kTrap;
   } else {
     unsigned long child = 0;
     Ptrace(PTRACE_GETEVENTMSG, id_, 0L, &child);
     child_ = pid_t(child);
-    stop_ = Stop::kChild;
+    stop_ = Stop::kChildCreated;
   }
-  if (stop_ != Stop::kExit && stop_ != Stop::kChild) LoadRegisters();
-  if (stop_ == Stop::kEntry) arguments_ = registers_.arguments();
+  if (stop_ != Stop::kSyscallExit && stop_ != Stop::kChildCreated)
+    LoadRegisters();
+  if (stop_ == Stop::kSyscallEntry) arguments_ = registers_.arguments();
   return true;
 }
 
@@ -119,7 +120,7 @@ void Tracee::KillIfAsleep() {
   const std::vector<std::string> fields = StatFields();
   polls_asleep_ = !fields.empty() && fields[0] == "S" ? polls_asleep_ + 1 : 0;
   if (polls_asleep_ < kPollsUntilStuck) return;
-  was_stuck_ = true;
+  was_stuck_in_kernel_ = true;
   ::kill(id_, SIGKILL);
 }
 
@@ -161,14 +162,14 @@ Tracee::Stop Tracee::Continue(int signal, Nanos wait) {
 
 Tracee::Stop Tracee::Interrupt() {
   Ptrace(PTRACE_INTERRUPT, id_);
-  if (AwaitStop() != Stop::kEntry) return stop_;
+  if (AwaitStop() != Stop::kSyscallEntry) return stop_;
   // The request may still be pending, and would then interrupt the call.
   RunOtherSyscall(SYS_getpid, {});
   ReenterSyscall();
   return stop_;
 }
 
-void Tracee::PassBreakpoint() {
+void Tracee::SkipBreakpointOnce() {
   if (registers_.SkipHardwareBreakpoint()) registers_.Store(id_);
 }
 
@@ -179,7 +180,7 @@ bool Tracee::IsHeldByBreakpoint() const {
 Tracee::Stop Tracee::Step() {
   const bool is_held = IsHeldByBreakpoint();
   if (is_held) cpu::SetHardwareBreakpoint(id_, 0);
-  PassBreakpoint();
+  SkipBreakpointOnce();
   Resume(PTRACE_SINGLESTEP);
   AwaitStop();
   if (is_held) cpu::SetHardwareBreakpoint(id_, breakpoint_);
@@ -191,7 +192,7 @@ Tracee::Stop Tracee::ContinueUntilSyscall() {
                                SignalInfo().si_code != TRAP_TRACE)) {
     return stop_;
   }
-  PassBreakpoint();
+  SkipBreakpointOnce();
   Resume(PTRACE_SYSCALL);
   return Await();
 }
@@ -200,12 +201,13 @@ void Tracee::PostponeSyscall() {
   LoadRegisters();
   arguments_ = registers_.arguments();
   RunOtherSyscall(SYS_getpid, {});
-  Prepare(registers_.pc() - sizeof cpu::kSyscall, call(), arguments());
+  PrepareSyscall(registers_.pc() - sizeof cpu::kSyscall, syscall_number(),
+                 arguments());
 }
 
 bool Tracee::SetBreakpoint(std::uint64_t address) {
   if (!cpu::kCanSkipBreakpoint && address != 0 &&
-      !cpu::CanStep(ReadBytes(address, cpu::kMaxDecodedBytes))) {
+      !cpu::CanSingleStep(ReadBytes(address, cpu::kMaxDecodedBytes))) {
     return false;
   }
   breakpoint_ = address;
@@ -257,8 +259,8 @@ void Tracee::SetArguments(const Arguments& arguments) {
   registers_.Store(id_);
 }
 
-std::int64_t Tracee::Run() {
-  RunTo(Stop::kExit, PTRACE_SYSCALL);
+std::int64_t Tracee::RunSyscall() {
+  RunTo(Stop::kSyscallExit, PTRACE_SYSCALL);
   return result();
 }
 
@@ -269,7 +271,7 @@ std::int64_t Tracee::RunOtherSyscall(long number, const Arguments& arguments) {
   other.SetSyscall(number);
   other.SetArguments(arguments);
   SetRegisters(other);
-  const std::int64_t value = Run();
+  const std::int64_t value = RunSyscall();
   own.SetResult(value);
   arguments_ = own_arguments;
   SetRegisters(own);
@@ -279,25 +281,26 @@ std::int64_t Tracee::RunOtherSyscall(long number, const Arguments& arguments) {
 void Tracee::ReenterSyscall() {
   const SignalSet mask = SignalMask();
   SetSignalMask(~SignalSet{0});
-  Prepare(registers_.pc() - sizeof cpu::kSyscall, call(), arguments());
-  RunTo(Stop::kEntry, PTRACE_CONT);
+  PrepareSyscall(registers_.pc() - sizeof cpu::kSyscall, syscall_number(),
+                 arguments());
+  RunTo(Stop::kSyscallEntry, PTRACE_CONT);
   SetSignalMask(mask);
 }
 
-void Tracee::Return(std::int64_t result) {
-  if (stop_ == Stop::kEntry) {
+void Tracee::SetSyscallResult(std::int64_t result) {
+  if (stop_ == Stop::kSyscallEntry) {
     cpu::Registers skipped = registers_;
     skipped.SetSyscall(-1);
     skipped.SetResult(result);
     skipped.Store(id_);
-  } else if (stop_ == Stop::kExit) {
+  } else if (stop_ == Stop::kSyscallExit) {
     cpu::WriteResult(id_, result);
   }
 }
 
 std::optional<pid_t> Tracee::RunUntilChild() {
   Resume(PTRACE_SYSCALL);
-  if (AwaitStop() != Stop::kChild) return std::nullopt;
+  if (AwaitStop() != Stop::kChildCreated) return std::nullopt;
   return child_;
 }
 
@@ -308,19 +311,19 @@ std::int64_t Tracee::RunExec(const std::vector<Tracee*>& others) {
   while (!ended() && !TryCollectStop()) {
     for (Tracee* other : others) {
       if (other->wait_status_ || !other->TryCollectStop()) continue;
-      if (other->executed_) {
+      if (other->stopped_at_exec_) {
         id_ = other->id_;
-        return Run();
+        return RunSyscall();
       }
       if (!other->wait_status_) Ptrace(PTRACE_CONT, other->id_);
     }
     SleepUntilChildChanges(kWaitStep);
   }
-  return stop_ == Stop::kExit ? result() : Run();
+  return stop_ == Stop::kSyscallExit ? result() : RunSyscall();
 }
 
-void Tracee::Prepare(std::uint64_t instruction, long number,
-                     const Arguments& arguments) {
+void Tracee::PrepareSyscall(std::uint64_t instruction, long number,
+                            const Arguments& arguments) {
   cpu::Registers prepared = registers_;
   prepared.PrepareSyscall(instruction, number, arguments);
   SetRegisters(prepared);
@@ -333,10 +336,10 @@ std::int64_t Tracee::InjectSyscall(std::uint64_t instruction, long number,
   const Arguments own_arguments = arguments_;
   const SignalSet mask = SignalMask();
   SetSignalMask(~SignalSet{0});
-  Prepare(instruction, number, arguments);
+  PrepareSyscall(instruction, number, arguments);
   // PTRACE_SYSCALL stops before the call in the same way as after it.
-  RunTo(Stop::kExit, PTRACE_SYSCALL);
-  const std::int64_t value = Run();
+  RunTo(Stop::kSyscallExit, PTRACE_SYSCALL);
+  const std::int64_t value = RunSyscall();
   SetRegisters(own);
   arguments_ = own_arguments;
   SetSignalMask(mask);
@@ -433,7 +436,7 @@ bool Tracee::WriteBytes(std::uint64_t address, Slice bytes) {
          ssize_t(bytes.size());
 }
 
-void Tracee::Patch(std::uint64_t address, std::uint64_t word) {
+void Tracee::PatchWord(std::uint64_t address, std::uint64_t word) {
   Ptrace(PTRACE_POKETEXT, id_, address, word);
 }
 

@@ -47,21 +47,21 @@ class TracingScope {
   TracingScope& operator=(const TracingScope&) = delete;
 
  private:
-  cpu_set_t cpus_{};
-  sigset_t signals_{};
-  struct sigaction on_child_{};
+  cpu_set_t saved_cpu_affinity_{};
+  sigset_t saved_signal_mask_{};
+  struct sigaction saved_sigchld_action_{};
 };
 
 class Tracee {
  public:
   enum class Stop : std::uint8_t {
-    kEntry,    // before a trapped syscall
-    kExit,     // after a syscall
-    kSignal,   // before signal() is delivered
-    kChild,    // inside a call that has made a thread or process
-    kTrap,     // new, or after execve, or interrupted
-    kEnded,    // it runs no more code; Reap must follow
-    kRunning,  // it has not stopped yet
+    kSyscallEntry,  // before a trapped syscall
+    kSyscallExit,   // after a syscall
+    kSignal,        // before signal() is delivered
+    kChildCreated,  // inside a call that has made a thread or process
+    kTrap,          // new, or after execve, or interrupted
+    kEnded,         // it runs no more code; Reap must follow
+    kRunning,       // it has not stopped yet
   };
 
   // Attaches to a child. All its descendants are traced too, and are killed if
@@ -75,7 +75,7 @@ class Tracee {
   bool ended() const { return stop_ == Stop::kEnded; }
   // True if it was killed because it slept in the kernel. No other guest runs
   // meanwhile, so nothing could have woken it.
-  bool was_stuck() const { return was_stuck_; }
+  bool was_stuck_in_kernel() const { return was_stuck_in_kernel_; }
 
   // ---- running the guest's code ----
   // Continue and Await return kRunning if there is no stop within about `wait`.
@@ -86,8 +86,8 @@ class Tracee {
   Stop Interrupt();
   // Executes one instruction. The stop is then kSignal with SIGTRAP.
   Stop Step();
-  // Like Continue, but stops with kExit before any syscall, even one that
-  // the filter does not trap. PostponeSyscall must follow such a stop.
+  // Like Continue, but stops with kSyscallExit before any syscall, even one
+  // that the filter does not trap. PostponeSyscall must follow such a stop.
   Stop ContinueUntilSyscall();
   // Skips the call, and lets the thread make it again when it is resumed.
   void PostponeSyscall();
@@ -106,42 +106,48 @@ class Tracee {
   void SetSignalInfo(const siginfo_t& info);
 
   // ---- syscalls; results are as the kernel returns them ----
-  // The trapped call. They are valid from kEntry until the next Continue.
-  long call() const { return registers_.call(); }
+  // The trapped call. They are valid from kSyscallEntry until the next
+  // Continue.
+  long syscall_number() const { return registers_.syscall_number(); }
   Arguments arguments() const { return arguments_; }
-  // Changes them for the kernel too. At kExit, Return or Reenter must follow.
+  // Changes them for the kernel too. At kSyscallExit, SetSyscallResult or
+  // Reenter must follow.
   void SetArguments(const Arguments& arguments);
-  // From kEntry or kChild to kExit: lets the kernel execute the call.
-  std::int64_t Run();
-  // Like Run, but executes another syscall and then restores the registers.
+  // From kSyscallEntry or kChildCreated to kSyscallExit: lets the kernel
+  // execute the call.
+  std::int64_t RunSyscall();
+  // Like RunSyscall, but executes another syscall and then restores the
+  // registers.
   std::int64_t RunOtherSyscall(long number, const Arguments& arguments);
-  // From kExit back to kEntry of the same call. No signal is delivered.
+  // From kSyscallExit back to kSyscallEntry of the same call. No signal is
+  // delivered.
   void ReenterSyscall();
-  // At kEntry, skips the call. At kExit, replaces its result.
-  void Return(std::int64_t result);
-  // Runs fork or clone up to kChild, and returns the new thread. If the call
-  // fails, the stop is kExit.
+  // At kSyscallEntry, skips the call. At kSyscallExit, replaces its result.
+  void SetSyscallResult(std::int64_t result);
+  // Runs fork or clone up to kChildCreated, and returns the new thread. If the
+  // call fails, the stop is kSyscallExit.
   std::optional<pid_t> RunUntilChild();
   // Runs execve. If that succeeds, the `others` of the process are gone, and
   // id() is that of the process.
   std::int64_t RunExec(const std::vector<Tracee*>& others);
   std::int64_t result() const;
   // Makes the thread execute one more call, using the syscall instruction at
-  // `instruction`. Registers and signal mask stay. REQUIRES: not at kEntry.
+  // `instruction`. Registers and signal mask stay. REQUIRES: not at
+  // kSyscallEntry.
   std::int64_t InjectSyscall(std::uint64_t instruction, long number,
                              const Arguments& arguments);
   // The thread that the last injected fork has made.
   pid_t child() const { return child_; }
   // Sets the registers so that this call is the next thing the thread does.
-  void Prepare(std::uint64_t instruction, long number,
-               const Arguments& arguments);
+  void PrepareSyscall(std::uint64_t instruction, long number,
+                      const Arguments& arguments);
 
   // Waits until a dying thread is gone, and returns its wait status. The first
   // thread of a process must be reaped last.
   int Reap();
 
   // ---- state ----
-  // As of the last kEntry, kSignal or kTrap.
+  // As of the last kSyscallEntry, kSignal or kTrap.
   const cpu::Registers& registers() const { return registers_; }
   void SetRegisters(const cpu::Registers& registers);
   void LoadRegisters();
@@ -173,12 +179,12 @@ class Tracee {
                       {reinterpret_cast<const char*>(&value), sizeof value});
   }
   // Writes even to read-only code.
-  void Patch(std::uint64_t address, std::uint64_t word);
+  void PatchWord(std::uint64_t address, std::uint64_t word);
 
  private:
   Stop Resume(int request, int signal = 0);
   Stop AwaitStop();
-  void PassBreakpoint();
+  void SkipBreakpointOnce();
   // True if the thread cannot go on until the hardware breakpoint is removed.
   bool IsHeldByBreakpoint() const;
   // Collects the thread's next stop without blocking. False if there is none.
@@ -194,10 +200,10 @@ class Tracee {
   Stop stop_ = Stop::kRunning;
   int signal_ = 0;
   pid_t child_ = 0;
-  bool executed_ = false;
+  bool stopped_at_exec_ = false;
   std::optional<int> wait_status_;  // once it is gone
   int polls_asleep_ = 0;
-  bool was_stuck_ = false;
+  bool was_stuck_in_kernel_ = false;
   cpu::Registers registers_{};
   Arguments arguments_{};  // the result may replace one in `registers_`
   std::uint64_t breakpoint_ = 0;

@@ -74,13 +74,13 @@ Unwinder::Unwinder(const Sandbox& sandbox, const Tracee& thread,
           },
       .memory_read =
           [](Dwfl*, Dwarf_Addr address, Dwarf_Word* word, void* current) {
-            return ReadMemory(static_cast<Current*>(current)->id, address, word,
-                              sizeof *word) == sizeof *word;
+            return ReadMemory(static_cast<CurrentThread*>(current)->id, address,
+                              word, sizeof *word) == sizeof *word;
           },
       .set_initial_registers =
           [](Dwfl_Thread* out, void* current) {
             const cpu::Registers& registers =
-                static_cast<Current*>(current)->registers;
+                static_cast<CurrentThread*>(current)->registers;
             const std::vector<std::uint64_t> values = registers.ToDwarfLayout();
             dwfl_thread_state_register_pc(out, registers.pc());
             return dwfl_thread_state_registers(out, 0, unsigned(values.size()),
@@ -88,12 +88,12 @@ Unwinder::Unwinder(const Sandbox& sandbox, const Tracee& thread,
           },
       .detach = nullptr,
       .thread_detach = nullptr};
-  dwfl_attach_state(dwfl_, nullptr, thread.id(), &kCallbacks, &current_);
+  dwfl_attach_state(dwfl_, nullptr, thread.id(), &kCallbacks, &current_thread_);
 }
 
 Unwinder::~Unwinder() { dwfl_end(dwfl_); }
 
-const Mapping* Unwinder::CodeAt(std::uint64_t address) const {
+const Mapping* Unwinder::CodeMappingAt(std::uint64_t address) const {
   for (const Mapping& mapping : mappings_) {
     if (mapping.contains(address) && (mapping.protection() & PROT_EXEC) != 0) {
       return &mapping;
@@ -102,21 +102,22 @@ const Mapping* Unwinder::CodeAt(std::uint64_t address) const {
   return nullptr;
 }
 
-Frame Unwinder::Describe(std::uint64_t address, bool is_return_address) {
+Frame Unwinder::Symbolize(std::uint64_t address, bool is_return_address) {
   Frame frame{.address = address};
   if (address - kVdsoAddress < kVdsoBytes) {
     frame.function = "[vdso]";
     return frame;
   }
-  const Mapping* const code = CodeAt(address);
+  const Mapping* const code = CodeMappingAt(address);
   if (code == nullptr || !code->path.starts_with('/')) return frame;
   frame.file = code->path;
   frame.offset = address - code->low + code->offset;
-  const SymbolTable*& table = tables_[code->path];
-  if (table == nullptr) table = &symbols_.Of(sandbox_.OpenRegular(code->path));
+  const SymbolTable*& table = symbol_tables_[code->path];
+  if (table == nullptr)
+    table = &symbols_.SymbolsOf(sandbox_.OpenRegular(code->path));
   // A call may be the last instruction of its function.
   if (const ElfFunction* function =
-          table->At(frame.offset - is_return_address)) {
+          table->FunctionAt(frame.offset - is_return_address)) {
     frame.function = function->DisplayName();
     frame.at_entry = function->offset == frame.offset;
   }
@@ -129,29 +130,29 @@ std::optional<cpu::Registers> Unwinder::AddFrames(
   const auto read_word = [&](std::uint64_t address) {
     return thread.Read<std::uint64_t>(address);
   };
-  current_ = {thread.id(), registers};
+  current_thread_ = {thread.id(), registers};
   const std::uint64_t pc = registers.pc();
-  stack->push_back(Describe(pc, false));
+  stack->push_back(Symbolize(pc, false));
   stack->back().interrupted = stack->size() > 1;
   cpu::Registers caller = registers;
   const std::uint64_t return_address = caller.ReturnFromFunction(read_word);
   // In these cases there may be no unwind table, and the frame pointer is still
   // the caller's.
   const bool has_no_frame =
-      (stack->back().at_entry && CodeAt(return_address) != nullptr) ||
-      CodeAt(pc) == nullptr || pc - kVdsoAddress < kVdsoBytes;
+      (stack->back().at_entry && CodeMappingAt(return_address) != nullptr) ||
+      CodeMappingAt(pc) == nullptr || pc - kVdsoAddress < kVdsoBytes;
   if (has_no_frame) {
-    stack->push_back(Describe(return_address, true));
+    stack->push_back(Symbolize(return_address, true));
     caller.set_pc(return_address - 1);
-    current_.registers = caller;
+    current_thread_.registers = caller;
   }
   std::vector<RawFrame> raw;
   dwfl_getthread_frames(dwfl_, thread.id(), AddFrame, &raw);
   for (std::size_t i = 1; i < raw.size(); ++i) {
     const auto [address, is_exact, sp] = raw[i];
     // Following frame pointers may end in garbage.
-    if (!is_exact && CodeAt(address) == nullptr) break;
-    stack->push_back(Describe(address, !is_exact));
+    if (!is_exact && CodeMappingAt(address) == nullptr) break;
+    stack->push_back(Symbolize(address, !is_exact));
     // libdw also calls the address of the signal trampoline exact.
     stack->back().interrupted = is_exact && i > 1 && raw[i - 1].is_exact;
     if (auto before = cpu::Registers::FromSignalFrame(address, sp, read_word)) {

@@ -50,18 +50,18 @@ class Unwinder {
   std::optional<cpu::Registers> AddFrames(const Tracee& thread,
                                           const cpu::Registers& registers,
                                           std::vector<Frame>* stack);
-  const Mapping* CodeAt(std::uint64_t address) const;
-  Frame Describe(std::uint64_t address, bool is_return_address);
+  const Mapping* CodeMappingAt(std::uint64_t address) const;
+  Frame Symbolize(std::uint64_t address, bool is_return_address);
 
   SymbolCache& symbols_;
   const Sandbox& sandbox_;
   const std::vector<Mapping> mappings_;
   Dwfl* const dwfl_;
-  struct Current {  // the thread that libdw is unwinding
+  struct CurrentThread {  // the thread that libdw is unwinding
     pid_t id = 0;
     cpu::Registers registers{};
-  } current_;
-  StringMap<const SymbolTable*> tables_;  // by path
+  } current_thread_;
+  StringMap<const SymbolTable*> symbol_tables_;  // by path
 };
 
 // The part of a crashed thread's stack that tells where the bug is: without a

@@ -66,17 +66,18 @@ std::string InterpreterOf(const std::string& path) {
 class HostSubset {
  public:
   explicit HostSubset(const guest::HostUsage& use) : use_(use) {
-    for (const StringSet* paths : {&use.shown, &use.looked_up, &use.listed}) {
+    for (const StringSet* paths :
+         {&use.exposed_paths, &use.looked_up_paths, &use.listed_directories}) {
       for (const std::string& path : *paths) Visit(path);
     }
-    for (const std::string& directory : use.listed) {
+    for (const std::string& directory : use.listed_directories) {
       std::error_code error;
       for (const auto& entry : std::filesystem::directory_iterator(
                use.view.RealPath(directory), error)) {
         Add(absl::StrCat(directory, "/", entry.path().filename().string()));
       }
     }
-    for (const std::string& path : use.opened) {
+    for (const std::string& path : use.opened_files) {
       const auto file = files_.find(Visit(path));
       if (file == files_.end()) continue;
       opened_.emplace(file->second.st_dev, file->second.st_ino);
@@ -94,8 +95,8 @@ class HostSubset {
         status.st_mode &= ~mode_t{S_IRUSR | S_IXUSR};
         if (::access(real.c_str(), R_OK) == 0) status.st_mode |= S_IRUSR;
         if (::access(real.c_str(), X_OK) == 0) status.st_mode |= S_IXUSR;
-        if (opened) contents->files[path] = std::uint64_t(status.st_size);
-        contents->placeholders += !opened;
+        if (opened) contents->file_sizes[path] = std::uint64_t(status.st_size);
+        contents->placeholder_count += !opened;
       }
       writer->AddFile("root" + path, real, status, opened);
     }
@@ -115,9 +116,10 @@ class HostSubset {
     };
     const bool in_system =
         use_.mounts_system && absl::c_any_of(guest::kSystemDirectories, covers);
-    if (!in_system && absl::c_none_of(use_.shown, covers)) return std::nullopt;
+    if (!in_system && absl::c_none_of(use_.exposed_paths, covers))
+      return std::nullopt;
     // A mount shows the target of a link.
-    const bool is_mount = !in_system && use_.shown.contains(path);
+    const bool is_mount = !in_system && use_.exposed_paths.contains(path);
     const std::string real = use_.view.RealPath(path, is_mount);
     struct stat status;
     if ((is_mount ? ::stat : ::lstat)(real.c_str(), &status) != 0)
@@ -145,13 +147,13 @@ absl::StatusOr<BundleContents> WriteBundle(const std::string& path,
   TarWriter writer(path, TarWriter::Compression::kZstd);
   writer.AddText("capsule.toml", capsule);
   for (const Image& image : images) {
-    if (contents.images.contains(image.digest)) continue;
-    contents.images[image.digest] =
+    if (contents.image_sizes.contains(image.digest)) continue;
+    contents.image_sizes[image.digest] =
         writer.AddTree(BundledImagePath(image.digest), image.directory);
   }
   HostSubset(use).WriteTo(&writer, &contents);
   std::string list;
-  for (const auto& [file, size] : contents.files)
+  for (const auto& [file, size] : contents.file_sizes)
     absl::StrAppend(&list, file, "\n");
   writer.AddText("contents.txt", list);
   WR_RETURN_IF_ERROR(writer.Finish());

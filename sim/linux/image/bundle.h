@@ -23,9 +23,9 @@ namespace wringer::sim::image {
 
 struct BundleContents {
   // Sizes, by the guests' path of each file that has its contents.
-  StringMap<std::uint64_t> files;
-  std::uint64_t placeholders = 0;
-  StringMap<std::uint64_t> images;  // sizes, by digest
+  StringMap<std::uint64_t> file_sizes;
+  std::uint64_t placeholder_count = 0;
+  StringMap<std::uint64_t> image_sizes;  // sizes, by digest
 };
 
 // Writes the bundle to `path`. REQUIRES: `use` comes from an audited run.

@@ -135,7 +135,7 @@ void TarWriter::AddFile(const std::string& name, const std::string& path,
   }
   if (!S_ISREG(status.st_mode)) return;
   const auto [first, is_new] =
-      link_targets_.try_emplace({status.st_dev, status.st_ino}, name);
+      hard_link_targets_.try_emplace({status.st_dev, status.st_ino}, name);
   if (!is_new) return BeginEntry('1', name, status, first->second);
   BeginEntry('0', name, status);
   CopyContents(with_contents ? path : "", std::uint64_t(status.st_size));

@@ -51,7 +51,7 @@ class TarWriter {
   const guest::Descriptor file_;
   const std::unique_ptr<ZSTD_CCtx_s, std::size_t (*)(ZSTD_CCtx_s*)> zstd_;
   std::string compressed_;
-  std::map<std::pair<dev_t, ino_t>, std::string> link_targets_;
+  std::map<std::pair<dev_t, ino_t>, std::string> hard_link_targets_;
 };
 
 }  // namespace wringer::sim::image

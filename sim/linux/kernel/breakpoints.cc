@@ -16,7 +16,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr SignalSet kTrap = SignalBit(SIGTRAP);
+constexpr SignalSet kSigtrapBit = SignalBit(SIGTRAP);
 // A stripped program with fewer functions is taken for a tool such as mv.
 constexpr std::size_t kMinStrippedFunctions = 1000;
 
@@ -58,7 +58,7 @@ ProgramCoverage* CoverageOf(FunctionCoverage* all, const std::string& path,
 
 // By offset in the file.
 std::map<std::uint64_t, std::vector<std::string>> WatchedNames(
-    const RunState& run, const SymbolTable& symbols) {
+    const SharedKernelState& run, const SymbolTable& symbols) {
   std::map<std::uint64_t, std::vector<std::string>> names;
   if (!run.watches_function) return names;
   for (const auto* list : {&symbols.functions(), &symbols.aliases()}) {
@@ -82,7 +82,8 @@ std::optional<cpu::CodeUnit> PatchBreakpoint(std::string* code,
   if (at >= code->size() || code->size() - at < sizeof original)
     return std::nullopt;
   std::memcpy(&original, code->data() + at, sizeof original);
-  if (original == cpu::kBreakpoint || !cpu::CanStep(Slice(*code).substr(at))) {
+  if (original == cpu::kBreakpoint ||
+      !cpu::CanSingleStep(Slice(*code).substr(at))) {
     return std::nullopt;
   }
   std::memcpy(code->data() + at, &cpu::kBreakpoint, sizeof original);
@@ -99,7 +100,7 @@ void SetCode(Tracee& tracee, std::uint64_t address, cpu::CodeUnit code) {
   auto word = tracee.Read<std::uint64_t>(aligned);
   std::memcpy(reinterpret_cast<char*>(&word) + (address - aligned), &code,
               sizeof code);
-  tracee.Patch(aligned, word);
+  tracee.PatchWord(aligned, word);
 }
 
 const Breakpoint* FindBreakpoint(const Process& process,
@@ -124,24 +125,25 @@ void UndoForcedTrap(Thread& thread) {
   bool was_blocked = (mask & SignalBit(SIGILL)) != 0;
   if (action) {
     const ThreadStatus status = tracee.Status();
-    const bool was_reset = ((status.caught | status.ignored) & kTrap) == 0;
+    const bool was_reset =
+        ((status.caught | status.ignored) & kSigtrapBit) == 0;
     if (was_reset) RestoreSignalAction(thread, SIGTRAP, *action);
     if (action->handler != SignalAction::kIgnore) was_blocked = was_reset;
   }
-  if (was_blocked) tracee.SetSignalMask(mask | kTrap);
+  if (was_blocked) tracee.SetSignalMask(mask | kSigtrapBit);
 }
 
 }  // namespace
 
 void InsertBreakpoints(Thread& thread, const CodeMapping& mapping) {
-  RunState& run = thread.kernel.run();
+  SharedKernelState& run = thread.kernel.shared_state();
   Tracee& tracee = thread.tracee;
   if (!thread.process.is_server) return;
   const bool counts = run.coverage != nullptr && !IsInterpreter(mapping.path) &&
                       mapping.path == LinkTarget(tracee.ProcPath("exe"));
   if (!counts && !run.watches_function) return;
   const SymbolTable& symbols =
-      run.symbols.Of(thread.kernel.sandbox().OpenRegular(mapping.path));
+      run.symbols.SymbolsOf(thread.kernel.sandbox().OpenRegular(mapping.path));
   ProgramCoverage* const coverage =
       counts ? CoverageOf(run.coverage,
                           PathAsStarted(thread.process, mapping.path), symbols)
@@ -161,7 +163,7 @@ void InsertBreakpoints(Thread& thread, const CodeMapping& mapping) {
     const std::optional<cpu::CodeUnit> original = PatchBreakpoint(&code, at);
     if (!original) continue;
     planted->push_back({mapping.address + at, *original, coverage, i});
-    if (names != watched.end()) planted->back().watched = names->second;
+    if (names != watched.end()) planted->back().watched_names = names->second;
   }
   if (planted->empty()) return;
   thread.process.breakpoints.push_back(planted);
@@ -193,7 +195,7 @@ const Breakpoint* HandleBreakpointHit(Thread& thread) {
   registers.set_pc(*address);
   tracee.SetRegisters(registers);
   UndoForcedTrap(thread);
-  if (hit->coverage != nullptr) hit->coverage->MarkReached(hit->function);
+  if (hit->coverage != nullptr) hit->coverage->MarkReached(hit->function_index);
   return hit;
 }
 
@@ -206,7 +208,7 @@ void RemoveBreakpoint(Thread& thread, const Breakpoint& breakpoint) {
     Tracee& tracee = process->threads.front()->tracee;
     if (tracee.Read<cpu::CodeUnit>(breakpoint.address) != cpu::kBreakpoint)
       continue;
-    SetCode(tracee, breakpoint.address, breakpoint.original);
+    SetCode(tracee, breakpoint.address, breakpoint.original_code);
   }
 }
 
@@ -216,8 +218,8 @@ bool StepOverBreakpoint(Thread& thread, const Breakpoint& breakpoint) {
   Tracee& tracee = thread.tracee;
   const SignalSet mask = tracee.SignalMask();
   // No handler may run while the breakpoint is gone.
-  tracee.SetSignalMask((mask | ~kFaults) & ~kTrap);
-  SetCode(tracee, breakpoint.address, breakpoint.original);
+  tracee.SetSignalMask((mask | ~kFaults) & ~kSigtrapBit);
+  SetCode(tracee, breakpoint.address, breakpoint.original_code);
   // An interrupt of the SpinDetector may still be pending.
   while (tracee.Step() == Tracee::Stop::kTrap &&
          tracee.registers().pc() == breakpoint.address) {

@@ -18,11 +18,11 @@ struct Thread;
 
 struct Breakpoint {
   std::uint64_t address = 0;
-  cpu::CodeUnit original = 0;           // what it has replaced
+  cpu::CodeUnit original_code = 0;      // what it has replaced
   ProgramCoverage* coverage = nullptr;  // null: it does not count
-  std::size_t function = 0;             // its number there
+  std::size_t function_index = 0;       // its number there
   // The names of the function for which GuestOptions::watches_function held.
-  std::vector<std::string> watched{};
+  std::vector<std::string> watched_names{};
 };
 
 // Sets the breakpoints that the run needs in code that was just mapped.

@@ -75,22 +75,25 @@ Outcome RunOnTemporaryDescriptors(Thread& thread, SyscallTable::Handler handler,
     thread.tracee.ReenterSyscall();
   }
   const Outcome outcome = handler(thread);
-  return outcome.kind == Outcome::Kind::kPass ? thread.tracee.Run() : outcome;
+  return outcome.kind == Outcome::Kind::kPassThrough
+             ? thread.tracee.RunSyscall()
+             : outcome;
 }
 
-Outcome RunAndRestore(Thread& thread, SyscallTable::Handler handler) {
+Outcome RunAndRestoreDescriptors(Thread& thread,
+                                 SyscallTable::Handler handler) {
   Tracee& tracee = thread.tracee;
   // The real call is over, and the thread only waits for the disk.
-  if (tracee.stop() != Tracee::Stop::kEntry) return handler(thread);
+  if (tracee.stop() != Tracee::Stop::kSyscallEntry) return handler(thread);
   // No call can be injected after an interruption under a temporary mask.
-  if (thread.call.signal_mask != 0 && thread.HasSignal()) {
+  if (thread.call.signal_mask_address != 0 && thread.HasSignal()) {
     return thread.Interrupt(/*restarts=*/false);
   }
   const Arguments own = thread.call.arguments;
   std::vector<std::uint64_t> temporary;
   const Outcome outcome =
       RunOnTemporaryDescriptors(thread, handler, &temporary);
-  const bool is_at_entry = tracee.stop() == Tracee::Stop::kEntry;
+  const bool is_at_entry = tracee.stop() == Tracee::Stop::kSyscallEntry;
   if (is_at_entry) tracee.RunOtherSyscall(SYS_getpid, {});
   for (const std::uint64_t number : temporary) {
     tracee.InjectSyscall(kSyscallInstruction, SYS_close, {number});
@@ -123,11 +126,11 @@ void HoldFilesOfBlockedSyscalls(Process& process, std::uint32_t first,
 }
 
 Outcome HandleOnClosedFiles(Thread& thread, SyscallTable::Handler handler) {
-  const Outcome outcome = RunAndRestore(thread, handler);
+  const Outcome outcome = RunAndRestoreDescriptors(thread, handler);
   if (outcome.blocks()) return outcome;
   thread.call.closed_files.clear();
-  thread.kernel.files().RemoveClosed();
-  thread.kernel.WakeAll(Change::kUnlock);
+  thread.kernel.virtual_files().RemoveClosed();
+  thread.kernel.WakeAll(WakeEvent::kResourceReleased);
   return outcome;
 }
 

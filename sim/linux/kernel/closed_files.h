@@ -15,12 +15,12 @@
 namespace wringer::sim::guest {
 
 // Call it before `process` closes the descriptors from `first` to `last`. Fills
-// Call::closed_files of its threads.
+// SyscallState::closed_files of its threads.
 void HoldFilesOfBlockedSyscalls(Process& process, std::uint32_t first,
                                 std::uint32_t last);
 
-// Runs the handler on Call::closed_files, and releases them if the call ends.
-// The outcome is never kPass.
+// Runs the handler on SyscallState::closed_files, and releases them if the call
+// ends. The outcome is never kPass.
 Outcome HandleOnClosedFiles(Thread& thread, SyscallTable::Handler handler);
 
 }  // namespace wringer::sim::guest

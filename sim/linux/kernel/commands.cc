@@ -25,11 +25,11 @@ class OutputPipe final : public VirtualFile {
   OutputPipe(Kernel* kernel, const Command& command, bool is_stderr)
       : kernel_(*kernel), command_(command), is_stderr_(is_stderr) {}
 
-  Outcome Write(Thread& thread, OpenFile&, const Transfer& from) override {
+  Outcome Write(Thread& thread, OpenFile&, const IoTransfer& from) override {
     const std::string bytes = from.Gather(thread, 0, from.size);
     if (bytes.empty() && from.size > 0) return -EFAULT;
-    kernel_.run().audit.AddBytes(bytes);
-    thread.call.prints = true;
+    kernel_.shared_state().audit.AddBytesToDigest(bytes);
+    thread.call.wrote_output = true;
     written_at_ = kernel_.runtime()->busy_until();
     for (const char byte : bytes) {
       if (byte != '\n') line_ += byte;
@@ -42,14 +42,14 @@ class OutputPipe final : public VirtualFile {
     if (!line_.empty()) EndLine();
   }
 
-  bool IsOutput() const override { return true; }
+  bool IsLogOutput() const override { return true; }
 
  private:
   void EndLine() {
-    kernel_.run().on_line({.command = command_,
-                           .at = written_at_,
-                           .is_stderr = is_stderr_,
-                           .text = std::exchange(line_, {})});
+    kernel_.shared_state().on_line({.command = command_,
+                                    .at = written_at_,
+                                    .is_stderr = is_stderr_,
+                                    .text = std::exchange(line_, {})});
   }
 
   Kernel& kernel_;
@@ -64,19 +64,20 @@ class OutputPipe final : public VirtualFile {
 // newline.
 class RecordFile final : public VirtualFile {
  public:
-  Outcome Read(Thread&, OpenFile&, const Transfer&) override { return 0; }
+  Outcome Read(Thread&, OpenFile&, const IoTransfer&) override { return 0; }
 
-  Outcome Write(Thread& thread, OpenFile&, const Transfer& from) override {
+  Outcome Write(Thread& thread, OpenFile&, const IoTransfer& from) override {
     const std::string bytes = from.Gather(thread, 0, from.size);
     if (bytes.empty() && from.size > 0) return -EFAULT;
     Kernel& kernel = thread.kernel;
-    kernel.run().audit.AddBytes(bytes);
+    kernel.shared_state().audit.AddBytesToDigest(bytes);
     PartialJsonObject& object = by_process_[thread.process.id];
     for (const char byte : bytes) {
       if (!object.Add(byte)) continue;
-      kernel.run().on_record({.command = thread.process.origin,
-                              .at = kernel.runtime()->busy_until(),
-                              .text = std::exchange(object, {}).text});
+      kernel.shared_state().on_record(
+          {.command = thread.process.ancestor_command,
+           .at = kernel.runtime()->busy_until(),
+           .text = std::exchange(object, {}).text});
     }
     if (object.text.empty()) by_process_.erase(thread.process.id);
     return std::int64_t(bytes.size());
@@ -135,13 +136,14 @@ absl::Status Kernel::Launch(const Command& command,
   process.program = program.substr(program.rfind('/') + 1);
   process.exec_target = program;
   process.command = command;
-  process.origin = command;
-  process.is_server = command.role == Command::Role::kMain && data_ != nullptr;
-  files_.AddPipe(std::move(shell.output),
-                 std::make_unique<OutputPipe>(this, command, false));
-  files_.AddPipe(std::move(shell.errors),
-                 std::make_unique<OutputPipe>(this, command, true));
-  Input& input = inputs_[command.id];
+  process.ancestor_command = command;
+  process.is_server =
+      command.role == Command::Role::kMain && data_directory_ != nullptr;
+  virtual_files_.AddPipe(std::move(shell.output),
+                         std::make_unique<OutputPipe>(this, command, false));
+  virtual_files_.AddPipe(std::move(shell.errors),
+                         std::make_unique<OutputPipe>(this, command, true));
+  CommandInput& input = inputs_[command.id];
   input.writer = std::move(shell.input);
   input.reader = std::move(shell.input_reader);
   return absl::OkStatus();
@@ -150,8 +152,9 @@ absl::Status Kernel::Launch(const Command& command,
 void Kernel::KillCommand(CommandId command) {
   // The death of one process can kill others, so search again each time.
   while (true) {
-    const auto found = std::ranges::find_if(
-        processes_, [&](const auto& one) { return one->origin.id == command; });
+    const auto found = std::ranges::find_if(processes_, [&](const auto& one) {
+      return one->ancestor_command.id == command;
+    });
     if (found == processes_.end()) return;
     Signal(**found, SIGKILL);
   }
@@ -163,27 +166,28 @@ absl::Status Kernel::OpenRecordFile() {
   if (!file.valid() || ::fchmod(file.get(), 0666) != 0) {
     return absl::ErrnoToStatus(errno, kRecordFile);
   }
-  files_.AddRegular(std::move(file), std::make_unique<RecordFile>());
+  virtual_files_.AddRegular(std::move(file), std::make_unique<RecordFile>());
   return absl::OkStatus();
 }
 
 void Kernel::WriteInput(CommandId command, Slice bytes, bool close) {
   const auto found = inputs_.find(command);
-  if (found == inputs_.end() || found->second.closes) return;
-  found->second.waiting.append(bytes.data(), bytes.size());
-  found->second.closes = close;
+  if (found == inputs_.end() || found->second.close_when_drained) return;
+  found->second.pending_bytes.append(bytes.data(), bytes.size());
+  found->second.close_when_drained = close;
   ScheduleTurn();
 }
 
 void Kernel::WritePendingInputs() {
   for (auto& [command, input] : inputs_) {
     if (!input.writer.valid()) continue;
-    if (!input.waiting.empty()) {
-      const ssize_t n = ::write(input.writer.get(), input.waiting.data(),
-                                input.waiting.size());
-      if (n > 0) input.waiting.erase(0, std::size_t(n));
+    if (!input.pending_bytes.empty()) {
+      const ssize_t n = ::write(input.writer.get(), input.pending_bytes.data(),
+                                input.pending_bytes.size());
+      if (n > 0) input.pending_bytes.erase(0, std::size_t(n));
     }
-    if (input.closes && input.waiting.empty()) input.writer = {};
+    if (input.close_when_drained && input.pending_bytes.empty())
+      input.writer = {};
   }
 }
 

@@ -49,7 +49,7 @@ constexpr const char* kLevelNames[] = {"supported", "partial", "ignored",
 // Collects the rows of one table. Names with the same support share a row.
 class PageSection {
  public:
-  void Add(const char* name, const Support& support) {
+  void Add(const char* name, const SupportStatus& support) {
     rows_[{support.level, support.note}].push_back(
         absl::StrCat("`", name, "`"));
   }
@@ -68,7 +68,8 @@ class PageSection {
   }
 
  private:
-  std::map<std::pair<Support::Level, std::string>, std::vector<std::string>>
+  std::map<std::pair<SupportStatus::Level, std::string>,
+           std::vector<std::string>>
       rows_;
 };
 
@@ -78,7 +79,7 @@ std::string CompatibilityPage(const SyscallTable& table) {
   using Kind = SyscallTable::Feature::Kind;
   PageSection calls;
   for (const long number : KnownSyscalls()) {
-    if (const std::optional<Support> support = table.SupportOf(number)) {
+    if (const std::optional<SupportStatus> support = table.SupportOf(number)) {
       calls.Add(SyscallName(number), *support);
     }
   }

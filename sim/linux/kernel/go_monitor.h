@@ -20,12 +20,13 @@ class GoMonitor {
   void AfterTurn(const Thread& thread);
 
  private:
-  bool IsNewMonitor(const Thread& thread);
+  bool LooksLikeMonitorThread(const Thread& thread);
 
-  int thread_id_ = 0;
-  bool is_other_program_ = false;
+  int monitor_thread_id_ = 0;
+  bool is_not_go_program_ = false;
   bool parked_ = false;
-  Nanos cpu_time_ = 0;  // of the process, at the monitor's last turn
+  // Of the process, at the monitor's last turn.
+  Nanos cpu_time_at_last_turn_ = 0;
 };
 
 }  // namespace wringer::sim::guest

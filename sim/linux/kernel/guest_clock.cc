@@ -30,7 +30,8 @@ timeval ToTimeval(Nanos time) {
 
 Nanos GuestClock::Monotonic() {
   const Nanos ahead = runtime_->busy_until() - runtime_->world()->now();
-  return latest_ = std::max(latest_, runtime_->Monotonic() + ahead);
+  return latest_monotonic_ =
+             std::max(latest_monotonic_, runtime_->Monotonic() + ahead);
 }
 
 Nanos GuestClock::OffsetOf(int clock) const {
@@ -42,21 +43,21 @@ Nanos GuestClock::OffsetOf(int clock) const {
 void GuestClock::PublishToGuest() {
   page_->monotonic = Monotonic();
   page_->wall_minus_monotonic = OffsetOf(CLOCK_REALTIME);
-  page_->readings_left = kClockReadsPerSyscall;
+  page_->reads_until_trap = kClockReadsPerSyscall;
 }
 
 Nanos GuestClock::CollectReadCost() {
   // A guest can write to the page, so do not trust it.
-  const std::int64_t left =
-      std::clamp<std::int64_t>(page_->readings_left, 0, kClockReadsPerSyscall);
+  const std::int64_t left = std::clamp<std::int64_t>(page_->reads_until_trap, 0,
+                                                     kClockReadsPerSyscall);
   const Nanos used = CostOfClockReads(kClockReadsPerSyscall - left);
-  latest_ += used;
+  latest_monotonic_ += used;
   return used;
 }
 
 Nanos GuestClock::ReadForGuest() {
   if (!HasReadingsLeft()) return page_->monotonic;
-  const std::int64_t count = kClockReadsPerSyscall - --page_->readings_left;
+  const std::int64_t count = kClockReadsPerSyscall - --page_->reads_until_trap;
   return page_->monotonic +=
          CostOfClockReads(count) - CostOfClockReads(count - 1);
 }
@@ -64,7 +65,7 @@ Nanos GuestClock::ReadForGuest() {
 IntervalTimer::IntervalTimer(NodeRuntime* runtime, GuestClock* clock,
                              std::function<void(std::uint64_t)> expire)
     : clock_(clock),
-      expire_(std::move(expire)),
+      on_expiry_(std::move(expire)),
       alarm_(runtime, [this] { OnAlarm(); }) {}
 
 void IntervalTimer::Set(const itimerspec& setting, int clock, bool absolute) {
@@ -90,7 +91,7 @@ void IntervalTimer::OnAlarm() {
       interval_ == 0 ? 1 : (clock_->Monotonic() - deadline_) / interval_ + 1;
   deadline_ = interval_ == 0 ? kNever : deadline_ + periods * interval_;
   alarm_.Set(deadline_);
-  const std::function<void(std::uint64_t)> expire = expire_;
+  const std::function<void(std::uint64_t)> expire = on_expiry_;
   expire(std::uint64_t(periods));
 }
 

@@ -44,14 +44,15 @@ class GuestClock {
   Nanos CollectReadCost();
   // Counts and returns one clock read, for rdtsc. Call it between those two.
   Nanos ReadForGuest();
-  bool HasReadingsLeft() const { return page_->readings_left > 0; }
+  bool HasReadingsLeft() const { return page_->reads_until_trap > 0; }
 
  private:
   Nanos OffsetOf(int clock) const;
 
   NodeRuntime* const runtime_;
   SharedPage* const page_;
-  Nanos latest_ = 0;  // a slow clock must not make the guests' go back
+  // A slow clock must not make the guests' go back.
+  Nanos latest_monotonic_ = 0;
 };
 
 // A timer as setitimer, timer_settime and timerfd_settime set it.
@@ -70,7 +71,7 @@ class IntervalTimer {
   void OnAlarm();
 
   GuestClock* const clock_;
-  std::function<void(std::uint64_t)> expire_;
+  std::function<void(std::uint64_t)> on_expiry_;
   Alarm alarm_;
   Nanos deadline_ = kNever;
   Nanos interval_ = 0;

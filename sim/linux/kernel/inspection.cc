@@ -28,7 +28,7 @@ constexpr Nanos kSampleInterval = kMillisecond;
 
 std::vector<Frame> StackOf(const Thread& thread) {
   return Unwinder(thread.kernel.sandbox(), thread.tracee,
-                  &thread.kernel.run().symbols)
+                  &thread.kernel.shared_state().symbols)
       .Stack(thread.tracee);
 }
 
@@ -64,7 +64,7 @@ std::string Describe(const Thread& thread, const std::vector<Frame>& stack) {
 }
 
 std::string StateOf(const Thread& thread) {
-  if (thread.hold_ticket != 0) return "paused by a fault";
+  if (thread.hold_id != 0) return "paused by a fault";
   const bool blocked = thread.state == Thread::State::kBlocked;
   if (!thread.in_syscall) return blocked ? "in a busy-wait loop" : "runnable";
   return absl::StrCat(blocked ? "blocked in " : "runnable, in ",
@@ -86,7 +86,7 @@ std::string StacksText(const std::vector<const Thread*>& threads,
   std::string text = absl::StrCat(NodeOf(first), ": ", first.process.program,
                                   " (process ", first.process.id, ")\n");
   Unwinder unwinder(first.kernel.sandbox(), first.tracee,
-                    &first.kernel.run().symbols);
+                    &first.kernel.shared_state().symbols);
   for (const Thread* thread : threads) {
     absl::StrAppend(
         &text, "\n", NameOf(*thread), ": ",
@@ -115,8 +115,8 @@ std::string FileNameOf(std::string program) {
   return program;
 }
 
-void NotifyDying(const Thread& thread, bool crashes) {
-  const auto& on_dying = thread.kernel.run().on_dying;
+void NotifyProcessDying(const Thread& thread, bool crashes) {
+  const auto& on_dying = thread.kernel.shared_state().on_dying;
   if (!on_dying) return;
   const auto dump = [&](const std::string& directory) {
     return DumpProcess(thread, crashes, directory);
@@ -132,13 +132,14 @@ void RecordCrash(const Thread& thread, const std::vector<Frame>& stack) {
   for (const Frame& frame : FramesOfCrash(stack)) {
     if (crash.stack.size() < kCrashFrames) crash.stack.push_back(frame.Name());
   }
-  RunState& run = thread.kernel.run();
+  SharedKernelState& run = thread.kernel.shared_state();
   if (!run.crash_directory.empty() &&
-      run.dumped.emplace(thread.kernel.runtime()->id(), thread.process.program)
+      run.dumped_programs
+          .emplace(thread.kernel.runtime()->id(), thread.process.program)
           .second) {
     crash.dump = DumpProcess(thread, /*crashed=*/true, run.crash_directory);
   }
-  NotifyDying(thread, /*crashes=*/true);
+  NotifyProcessDying(thread, /*crashes=*/true);
 }
 
 }  // namespace
@@ -219,7 +220,7 @@ void NoteExit(const Thread& thread) {
       return RecordCrash(thread, stack);
   }
   if (process.is_server && (fails || process.command))
-    NotifyDying(thread, /*crashes=*/false);
+    NotifyProcessDying(thread, /*crashes=*/false);
 }
 
 void BusyThreadSampler::Poll(Thread& thread) {
@@ -238,7 +239,7 @@ void BusyThreadSampler::Poll(Thread& thread) {
     return frame.function.starts_with("runtime.");
   });
   if (is_go_runtime) {
-    fallback_ = guest::Describe(thread, stack);
+    fallback_description_ = guest::Describe(thread, stack);
     return;
   }
   samples_.push_back(
@@ -259,7 +260,7 @@ std::string BusyThreadSampler::Describe() const {
             std::ranges::count(samples_, sample.activity, &Sample::activity),
             std::ranges::count(samples_, sample.text, &Sample::text));
       });
-  return typical == samples_.end() ? fallback_ : typical->text;
+  return typical == samples_.end() ? fallback_description_ : typical->text;
 }
 
 }  // namespace wringer::sim::guest

@@ -56,7 +56,7 @@ class BusyThreadSampler {
     std::string text;
   };
   std::vector<Sample> samples_;
-  std::string fallback_;  // a sample that says less than those
+  std::string fallback_description_;  // a sample that says less than those
   int polls_ = 0;
 };
 

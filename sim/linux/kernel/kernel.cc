@@ -2,40 +2,41 @@
 
 namespace wringer::sim::guest {
 
-Kernel::Kernel(RunState* run, NetworkStack* network, StartLog* log,
+Kernel::Kernel(SharedKernelState* run, NetworkStack* network, StartLog* log,
                std::unique_ptr<Sandbox> sandbox,
                std::shared_ptr<DataDirectory> data, std::uint64_t key)
-    : run_(*run),
+    : shared_state_(*run),
       network_(*network),
-      log_(*log),
+      start_log_(*log),
       sandbox_(std::move(sandbox)),
-      data_(std::move(data)),
-      clock_(network->runtime(), &sandbox_->page()),
+      data_directory_(std::move(data)),
+      clock_(network->runtime(), &sandbox_->shared_page()),
       started_at_(network->runtime()->Wall()),
-      schedule_random_(key, Purpose("guest.order")),
-      entropy_(key, Purpose("guest.entropy")) {
-  run_.kernels.push_back(this);
+      schedule_random_(key, PurposeId("guest.order")),
+      entropy_(key, PurposeId("guest.entropy")) {
+  shared_state_.kernels.push_back(this);
 }
 
 Kernel::~Kernel() {
   stopping_ = true;
-  const std::vector<Kernel*> peers = DiskPeers();
-  std::erase(run_.kernels, this);
-  data_.reset();
+  const std::vector<Kernel*> peers = KernelsSharingDisk();
+  std::erase(shared_state_.kernels, this);
+  data_directory_.reset();
   while (!processes_.empty()) Signal(*processes_.back(), SIGKILL);
-  files_.RemoveClosed();
-  runtime()->world()->Cancel(turn_);
+  virtual_files_.RemoveClosed();
+  runtime()->world()->Cancel(next_turn_event_);
   for (Kernel* peer : peers) {
-    peer->WakeLocalThreads(Change::kUnlock);
+    peer->WakeLocalThreads(WakeEvent::kResourceReleased);
     peer->ScheduleTurn();
   }
 }
 
-std::vector<Kernel*> Kernel::DiskPeers() const {
+std::vector<Kernel*> Kernel::KernelsSharingDisk() const {
   std::vector<Kernel*> peers;
-  if (data_.use_count() < 2) return peers;
-  for (Kernel* other : run_.kernels) {
-    if (other != this && other->data_ == data_) peers.push_back(other);
+  if (data_directory_.use_count() < 2) return peers;
+  for (Kernel* other : shared_state_.kernels) {
+    if (other != this && other->data_directory_ == data_directory_)
+      peers.push_back(other);
   }
   return peers;
 }
@@ -52,7 +53,7 @@ std::uint64_t Kernel::InodeNumber(const FileKey& key) {
 }
 
 void Kernel::ReportUnsupported(const Process& process, Slice what) {
-  ++run_.unsupported[{process.program, std::string(what)}];
+  ++shared_state_.unsupported_counts[{process.program, std::string(what)}];
 }
 
 }  // namespace wringer::sim::guest

@@ -34,24 +34,25 @@ class Kernel;
 class SpinDetector;  // host/spin_detector.h
 
 // What the kernels of all nodes share.
-struct RunState {
-  SyscallTable calls;
+struct SharedKernelState {
+  SyscallTable syscalls;
   SyscallTable container_syscalls;  // for nodes with an image
   bool audited = false;
-  Nanos compute_limit = 0;
+  Nanos max_cpu_without_syscall = 0;
   bool parks_go_monitor = false;
   Audit audit;
   GuestStats stats;
   // Counts, by program and what it did.
-  std::map<std::pair<std::string, std::string>, std::uint64_t> unsupported;
-  RandomDevicePatcher random_devices;
+  std::map<std::pair<std::string, std::string>, std::uint64_t>
+      unsupported_counts;
+  RandomDevicePatcher random_device_patcher;
   // Called during a turn.
   std::function<void(OutputLine)> on_line;
   std::function<void(OutputLine)> on_record;
   std::function<void(CommandExit)> on_exit;
   std::function<void(ProcessCrash)> on_crash;
   std::function<bool(const SiteEvent&)> on_site;  // may be empty
-  std::uint64_t last_ticket = 0;
+  std::uint64_t last_hold_id = 0;
 
   // As in GuestOptions.
   FunctionCoverage* coverage = nullptr;
@@ -66,7 +67,8 @@ struct RunState {
 
   std::vector<Kernel*> kernels;  // in the order of their creation
   SymbolCache symbols;
-  std::set<std::pair<NodeId, std::string>> dumped;  // programs that crashed
+  // Programs that crashed.
+  std::set<std::pair<NodeId, std::string>> dumped_programs;
   std::optional<BusyThreadSampler> sampler;  // once the run is out of time
 };
 
@@ -82,7 +84,7 @@ class Kernel {
  public:
   // `data` may be null, or also belong to other kernels. `key` seeds all random
   // choices. `run`, `network` and `log` must outlive the kernel.
-  Kernel(RunState* run, NetworkStack* network, StartLog* log,
+  Kernel(SharedKernelState* run, NetworkStack* network, StartLog* log,
          std::unique_ptr<Sandbox> sandbox, std::shared_ptr<DataDirectory> data,
          std::uint64_t key);
   // Kills all processes, and closes their sockets.
@@ -99,25 +101,26 @@ class Kernel {
                       const std::vector<std::string>& environment);
   void WriteInput(CommandId command, Slice bytes, bool close);
   void KillCommand(CommandId command);
-  // Creates kRecordFile, and passes what guests write to RunState::on_record.
+  // Creates kRecordFile, and passes what guests write to
+  // SharedKernelState::on_record.
   absl::Status OpenRecordFile();
 
   void set_paused(bool paused);
   bool paused() const { return paused_; }
 
   // ---- for handlers ----
-  RunState& run() const { return run_; }
+  SharedKernelState& shared_state() const { return shared_state_; }
   NodeRuntime* runtime() const { return network_.runtime(); }
   NetworkStack& network() const { return network_; }
-  StartLog& log() const { return log_; }
+  StartLog& start_log() const { return start_log_; }
   Sandbox& sandbox() const { return *sandbox_; }
   // Also attributes the following disk operations to this node.
-  DataDirectory* data() const {
-    if (data_ != nullptr) data_->SetCurrentNode(runtime());
-    return data_.get();
+  DataDirectory* data_directory() const {
+    if (data_directory_ != nullptr) data_directory_->SetCurrentNode(runtime());
+    return data_directory_.get();
   }
   GuestClock& clocks() { return clock_; }
-  VirtualFiles& files() { return files_; }
+  VirtualFiles& virtual_files() { return virtual_files_; }
   Nanos started_at() const { return started_at_; }  // on the wall clock
   Nanos cpu_time() const { return cpu_time_; }      // of all processes
   std::string RandomBytes(std::size_t n);
@@ -132,8 +135,8 @@ class Kernel {
   void NoteDiskError(Slice call, std::string file, int error);
   // Does nothing unless the thread is blocked.
   void Wake(Thread& thread);
-  void WakeAll(Change change);
-  void Release(std::uint64_t ticket);  // see GuestOptions::on_site
+  void WakeAll(WakeEvent change);
+  void ReleaseHeldThread(std::uint64_t ticket);  // see GuestOptions::on_site
   // Call it outside a turn when a descriptor may have become ready.
   void ScheduleTurn();
 
@@ -162,21 +165,21 @@ class Kernel {
   void WakeWaitersOfDeadOwners();
 
  private:
-  struct Input {
+  struct CommandInput {
     Descriptor writer;
     Descriptor reader;
-    std::string waiting;
-    bool closes = false;
+    std::string pending_bytes;
+    bool close_when_drained = false;
   };
 
-  const SyscallTable& calls() const {
-    return sandbox_->container() != nullptr ? run_.container_syscalls
-                                            : run_.calls;
+  const SyscallTable& syscall_table() const {
+    return sandbox_->container() != nullptr ? shared_state_.container_syscalls
+                                            : shared_state_.syscalls;
   }
   // The others that use the same disk. Their guests may wait for a lock, a FIFO
   // or a Unix socket of ours.
-  std::vector<Kernel*> DiskPeers() const;
-  void WakeLocalThreads(Change change);
+  std::vector<Kernel*> KernelsSharingDisk() const;
+  void WakeLocalThreads(WakeEvent change);
   void RunTurn();
   void PollDescriptors();
   void NoteIoSignals();
@@ -184,7 +187,7 @@ class Kernel {
   // Returns true if the thread now waits before its call.
   bool HoldAtSite(Thread& thread);
   // Charges CPU time to the node, the thread and its process.
-  void Charge(Thread& thread, Nanos cost);
+  void ChargeCpuTime(Thread& thread, Nanos cost);
   // Both return false if the thread's turn is over.
   bool HandleSyscall(Thread& thread);
   bool RunUntilSyscall(Thread& thread);
@@ -205,19 +208,19 @@ class Kernel {
   void ReapProcess(Process& process);
   void NotifyProcessExit(Process& process);
 
-  RunState& run_;
+  SharedKernelState& shared_state_;
   NetworkStack& network_;
-  StartLog& log_;
+  StartLog& start_log_;
   const std::unique_ptr<Sandbox> sandbox_;
-  std::shared_ptr<DataDirectory> data_;
+  std::shared_ptr<DataDirectory> data_directory_;
   GuestClock clock_;
   const Nanos started_at_;
   RandomStream schedule_random_;
   RandomStream entropy_;
-  VirtualFiles files_;
+  VirtualFiles virtual_files_;
   std::map<FileKey, std::uint64_t> inode_numbers_;
   std::map<FileKey, ExplicitFileTimes> explicit_times_;
-  std::map<CommandId, Input> inputs_;
+  std::map<CommandId, CommandInput> inputs_;
 
   std::vector<std::unique_ptr<Process>> processes_;
   std::vector<Thread*> runnable_;
@@ -225,7 +228,7 @@ class Kernel {
   std::vector<std::unique_ptr<Thread>> ended_threads_;
   Nanos cpu_time_ = 0;
   int last_pid_ = 0;
-  EventId turn_;
+  EventId next_turn_event_;
   bool in_turn_ = false;
   bool paused_ = false;
   bool stopping_ = false;

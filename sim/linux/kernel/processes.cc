@@ -48,13 +48,13 @@ Thread& Kernel::AddProcess(const Tracee& tracee, Process* parent) {
   process.parent = parent;
   process.started_at = clock_.Monotonic();
   const Container* const container = sandbox_->container();
-  process.users.fill(container != nullptr ? container->user : kGuestUser);
-  process.groups.fill(container != nullptr ? container->group : kGuestUser);
+  process.user_ids.fill(container != nullptr ? container->user : kGuestUser);
+  process.group_ids.fill(container != nullptr ? container->group : kGuestUser);
   if (parent != nullptr) {
     process.program = parent->program;
-    process.origin = parent->origin;
-    process.users = parent->users;
-    process.groups = parent->groups;
+    process.ancestor_command = parent->ancestor_command;
+    process.user_ids = parent->user_ids;
+    process.group_ids = parent->group_ids;
     process.segv_action = parent->segv_action;
     process.trap_action = parent->trap_action;
     process.is_server = parent->is_server;
@@ -80,10 +80,11 @@ Thread& Kernel::AddThread(const Tracee& tracee, Process& process) {
 
 void Kernel::RetireThread(Thread& thread) {
   thread.state = Thread::State::kGone;
-  thread.awaited.clear();
+  thread.awaited_descriptors.clear();
   thread.call.closed_files.clear();
   thread.timeout.Cancel();
-  if (thread.call.disk != nullptr) thread.call.disk->on_done = nullptr;
+  if (thread.call.disk_request != nullptr)
+    thread.call.disk_request->on_done = nullptr;
   std::erase(runnable_, &thread);
   for (const auto& process : processes_) {
     if (process->vfork_parent == &thread) process->vfork_parent = nullptr;
@@ -95,7 +96,7 @@ void Kernel::ReapProcess(Process& process) {
   int status = 0;
   while (!process.threads.empty()) {
     Thread& thread = *process.threads.back();
-    if (thread.tracee.was_stuck()) {
+    if (thread.tracee.was_stuck_in_kernel()) {
       ReportUnsupported(process,
                         absl::StrCat(SyscallName(thread.call.number),
                                      ", which blocked in the host kernel"));
@@ -120,30 +121,30 @@ void Kernel::ReapProcess(Process& process) {
   const int signal =
       WIFSIGNALED(status) ? WTERMSIG(status) : process.crash.signal;
   if (IsCrashSignal(signal)) {
-    run_.on_crash({.node = runtime()->id(),
-                   .at = runtime()->busy_until(),
-                   .program = process.program,
-                   .pid = process.id,
-                   .signal = signal,
-                   .stack = process.crash.stack,
-                   .dump = process.crash.dump,
-                   .after_disk_error = process.after_disk_error});
+    shared_state_.on_crash({.node = runtime()->id(),
+                            .at = runtime()->busy_until(),
+                            .program = process.program,
+                            .pid = process.id,
+                            .signal = signal,
+                            .stack = process.crash.stack,
+                            .dump = process.crash.dump,
+                            .after_disk_error = process.after_disk_error});
   }
   NotifyProcessExit(process);
   if (!process.command) return;
   inputs_.erase(process.command->id);
-  run_.on_exit({.command = *process.command,
-                .at = runtime()->busy_until(),
-                .code = WIFSIGNALED(status) ? 128 + WTERMSIG(status)
-                                            : WEXITSTATUS(status)});
+  shared_state_.on_exit({.command = *process.command,
+                         .at = runtime()->busy_until(),
+                         .code = WIFSIGNALED(status) ? 128 + WTERMSIG(status)
+                                                     : WEXITSTATUS(status)});
 }
 
 void Kernel::NotifyProcessExit(Process& process) {
-  if (data_ != nullptr) data()->NoteProcessExit();
-  files_.RemoveClosed();
+  if (data_directory_ != nullptr) data_directory()->NoteProcessExit();
+  virtual_files_.RemoveClosed();
   if (process.vfork_parent != nullptr) Wake(*process.vfork_parent);
   if (process.parent != nullptr) NoteSignal(*process.parent);
-  WakeAll(Change::kUnlock);
+  WakeAll(WakeEvent::kResourceReleased);
   WakeWaitersOfDeadOwners();
   std::vector<Process*> orphans;
   for (const auto& other : processes_) {
@@ -178,14 +179,14 @@ void Kernel::NoteSignal(Process& process, int thread_id) {
     if (thread_id != 0 && thread->id != thread_id) continue;
     thread->may_have_signal = true;
     if (thread->state != Thread::State::kBlocked) continue;
-    if (thread->call.awaits == Change::kSignal) {
+    if (thread->call.awaited_event == WakeEvent::kSignal) {
       Wake(*thread);
     } else if (!taken && thread->call.interruptible && thread->HasSignal()) {
       taken = true;
       Wake(*thread);
     }
   }
-  files_.NoteSignal(process);
+  virtual_files_.NoteSignal(process);
   ScheduleTurn();
 }
 
@@ -208,14 +209,14 @@ int Kernel::WakeFutex(const Process& process, std::uint64_t address,
   for (const auto& other : processes_) {
     for (const auto& thread : other->threads) {
       const auto& wait = thread->call.futex;
-      if (wait && !wait->woken && (wait->bits & bits) != 0 &&
+      if (wait && !wait->woken && (wait->bitset & bits) != 0 &&
           MayBeSameFutex(*thread, process, address, shared)) {
         waiters.push_back(thread.get());
       }
     }
   }
   std::sort(waiters.begin(), waiters.end(), [](Thread* a, Thread* b) {
-    return a->call.futex->ticket < b->call.futex->ticket;
+    return a->call.futex->wake_order < b->call.futex->wake_order;
   });
   // Of the waiters in other processes, we cannot tell which are the right ones.
   if (!shared) waiters.resize(std::min(waiters.size(), std::size_t(most)));

@@ -23,22 +23,24 @@ constexpr Nanos kLongestSpinSleep = 64 * kMillisecond;
 // A loop through a watched function or an emulated instruction hides from the
 // SpinDetector, so its turn ends after this many entries without a trapped
 // call.
-constexpr int kEntriesPerTurn = 1000;
+constexpr int kMaxTrapsPerTurn = 1000;
 // A thread that has printed this often without blocking then waits for each
 // write, as for a slow terminal. Otherwise a server that logs an error in an
 // endless loop costs ten CPU-seconds for each simulated second.
-constexpr std::int64_t kFreePrints = 10'000;
+constexpr std::int64_t kPrintsBeforeThrottling = 10'000;
 constexpr Nanos kSlowPrintTime = 200 * kMicrosecond;
 
 // Counts the completed call. Returns how long the thread must wait after it.
-Nanos ThrottleAfter(const Outcome& outcome, Thread* thread) {
+Nanos ThrottleDelayAfter(const Outcome& outcome, Thread* thread) {
   const SyscallState& call = thread->call;
   const bool would_block = outcome.kind == Outcome::Kind::kReturn &&
                            outcome.result == -EAGAIN && !call.has_blocked;
-  if (!would_block && !call.idle) thread->eagain_syscalls = 0;
-  thread->idle_syscalls = call.idle ? thread->idle_syscalls + 1 : 0;
-  if (call.has_blocked) thread->prints = 0;
-  if (call.prints && ++thread->prints > kFreePrints) return kSlowPrintTime;
+  if (!would_block && !call.did_no_work) thread->eagain_syscalls = 0;
+  thread->idle_syscalls = call.did_no_work ? thread->idle_syscalls + 1 : 0;
+  if (call.has_blocked) thread->prints_since_blocking = 0;
+  if (call.wrote_output &&
+      ++thread->prints_since_blocking > kPrintsBeforeThrottling)
+    return kSlowPrintTime;
   return would_block ? PollingBackoff(thread->eagain_syscalls++) : 0;
 }
 
@@ -56,9 +58,9 @@ void Kernel::set_paused(bool paused) {
 }
 
 void Kernel::ScheduleTurn() {
-  if (in_turn_ || paused_ || stopping_ || turn_ != EventId{}) return;
+  if (in_turn_ || paused_ || stopping_ || next_turn_event_ != EventId{}) return;
   World& world = *runtime()->world();
-  turn_ = world.Schedule(
+  next_turn_event_ = world.Schedule(
       {.at = world.now(),
        .kind = EventKind::kFiber,
        .node = runtime()->id(),
@@ -69,55 +71,56 @@ void Kernel::ScheduleTurn() {
 }
 
 void Kernel::Wake(Thread& thread) {
-  if (thread.state != Thread::State::kBlocked || thread.hold_ticket != 0)
-    return;
+  if (thread.state != Thread::State::kBlocked || thread.hold_id != 0) return;
   thread.state = Thread::State::kRunnable;
-  thread.awaited.clear();
+  thread.awaited_descriptors.clear();
   thread.timeout.Cancel();
   runnable_.push_back(&thread);
   ScheduleTurn();
 }
 
-void Kernel::WakeAll(Change change) {
+void Kernel::WakeAll(WakeEvent change) {
   WakeLocalThreads(change);
-  if (change != Change::kUnlock) return;
-  for (Kernel* peer : DiskPeers()) peer->WakeLocalThreads(change);
+  if (change != WakeEvent::kResourceReleased) return;
+  for (Kernel* peer : KernelsSharingDisk()) peer->WakeLocalThreads(change);
 }
 
-void Kernel::WakeLocalThreads(Change change) {
+void Kernel::WakeLocalThreads(WakeEvent change) {
   for (const auto& process : processes_) {
     for (const auto& thread : process->threads) {
-      if (thread->call.awaits == change) Wake(*thread);
+      if (thread->call.awaited_event == change) Wake(*thread);
     }
   }
 }
 
-void Kernel::Release(std::uint64_t ticket) {
+void Kernel::ReleaseHeldThread(std::uint64_t ticket) {
   for (const auto& process : processes_) {
     for (const auto& thread : process->threads) {
-      if (thread->hold_ticket != ticket) continue;
-      thread->hold_ticket = 0;
+      if (thread->hold_id != ticket) continue;
+      thread->hold_id = 0;
       Wake(*thread);
     }
   }
 }
 
 bool Kernel::HoldAtSite(Thread& thread) {
-  if (!run_.on_site || data_ == nullptr) return false;
-  std::string file = run_.calls.site_of(thread);
+  if (!shared_state_.on_site || data_directory_ == nullptr) return false;
+  std::string file = shared_state_.syscalls.site_file_of(thread);
   constexpr std::int64_t kMaxTextBytes = 4096;
-  std::string text =
-      file == kOutputFile ? run_.calls.data_of(thread, kMaxTextBytes) : "";
-  if (file.empty() || !run_.on_site({.node = runtime()->id(),
-                                     .at = runtime()->busy_until(),
-                                     .call = SyscallName(thread.call.number),
-                                     .file = std::move(file),
-                                     .truncates = OpensWithTruncate(thread),
-                                     .text = std::move(text),
-                                     .ticket = ++run_.last_ticket})) {
+  std::string text = file == kOutputFile ? shared_state_.syscalls.audit_data_of(
+                                               thread, kMaxTextBytes)
+                                         : "";
+  if (file.empty() ||
+      !shared_state_.on_site({.node = runtime()->id(),
+                              .at = runtime()->busy_until(),
+                              .call = SyscallName(thread.call.number),
+                              .file = std::move(file),
+                              .truncates = OpensWithTruncate(thread),
+                              .text = std::move(text),
+                              .hold_id = ++shared_state_.last_hold_id})) {
     return false;
   }
-  thread.hold_ticket = run_.last_ticket;
+  thread.hold_id = shared_state_.last_hold_id;
   Block(thread, kNever);
   return true;
 }
@@ -134,8 +137,8 @@ void Kernel::Deschedule(Thread& thread, Nanos time) {
 }
 
 void Kernel::RunTurn() {
-  turn_ = {};
-  if (paused_ || (IsOutOfTime() && run_.sampler->done())) return;
+  next_turn_event_ = {};
+  if (paused_ || (IsOutOfTime() && shared_state_.sampler->done())) return;
   in_turn_ = true;
   if (runnable_.empty()) PollDescriptors();
   if (!runnable_.empty()) {
@@ -145,9 +148,10 @@ void Kernel::RunTurn() {
     Thread& thread = **chosen;
     runnable_.erase(chosen);
     RunThread(thread);
-    if (run_.parks_go_monitor) thread.process.go_monitor.AfterTurn(thread);
+    if (shared_state_.parks_go_monitor)
+      thread.process.go_monitor.AfterTurn(thread);
     PollDescriptors();
-    for (Kernel* peer : DiskPeers()) peer->ScheduleTurn();
+    for (Kernel* peer : KernelsSharingDisk()) peer->ScheduleTurn();
   }
   ended_threads_.clear();
   ended_processes_.clear();
@@ -158,7 +162,7 @@ void Kernel::RunTurn() {
 // Finds the files that were closed, and the threads whose descriptors are
 // ready.
 void Kernel::PollDescriptors() {
-  files_.RemoveClosed();
+  virtual_files_.RemoveClosed();
   network_.DeliverLoopback();
   WritePendingInputs();
   NoteIoSignals();
@@ -166,7 +170,8 @@ void Kernel::PollDescriptors() {
   std::vector<Thread*> owners;
   for (const auto& process : processes_) {
     for (const auto& thread : process->threads) {
-      for (const Thread::PolledDescriptor& awaited : thread->awaited) {
+      for (const Thread::PolledDescriptor& awaited :
+           thread->awaited_descriptors) {
         entries.push_back({awaited.copy.get(), awaited.events, 0});
         owners.push_back(thread.get());
       }
@@ -180,12 +185,13 @@ void Kernel::PollDescriptors() {
 
 void Kernel::NoteIoSignals() {
   for (const auto& process : processes_) {
-    if (!process->owns_descriptors) continue;
+    if (!process->may_receive_sigio) continue;
     SignalSet pending = 0;
     for (const auto& thread : process->threads) {
       pending |= thread->tracee.Status().pending;
     }
-    const SignalSet seen = std::exchange(process->seen_pending, pending);
+    const SignalSet seen =
+        std::exchange(process->seen_pending_signals, pending);
     if ((pending & ~seen) != 0) NoteSignal(*process);
   }
 }
@@ -194,12 +200,12 @@ void Kernel::RunThread(Thread& thread) {
   while ((!thread.in_syscall || HandleSyscall(thread)) &&
          RunUntilSyscall(thread)) {
     thread.in_syscall = true;
-    thread.spin_sleep = 0;
-    ++run_.stats.calls;
-    run_.audit.Add(std::uint64_t(runtime()->busy_until()));
-    run_.audit.Add(std::uint64_t{runtime()->id().value()} << 48 |
-                   std::uint64_t(thread.id) << 16 |
-                   std::uint16_t(thread.call.number));
+    thread.last_spin_sleep = 0;
+    ++shared_state_.stats.syscalls;
+    shared_state_.audit.AddToDigest(std::uint64_t(runtime()->busy_until()));
+    shared_state_.audit.AddToDigest(
+        std::uint64_t{runtime()->id().value()} << 48 |
+        std::uint64_t(thread.id) << 16 | std::uint16_t(thread.call.number));
     if (HoldAtSite(thread)) return;
     if (schedule_random_.Below(kSyscallsPerTurn) == 0)
       return runnable_.push_back(&thread);
@@ -209,7 +215,7 @@ void Kernel::RunThread(Thread& thread) {
   }
 }
 
-void Kernel::Charge(Thread& thread, Nanos cost) {
+void Kernel::ChargeCpuTime(Thread& thread, Nanos cost) {
   runtime()->Charge(cost);
   cpu_time_ += cost;
   thread.cpu_time += cost;
@@ -225,17 +231,18 @@ void Kernel::Charge(Thread& thread, Nanos cost) {
 
 void Kernel::NoteDiskError(Slice call, std::string file, int error) {
   for (const auto& process : processes_) process->after_disk_error = true;
-  if (!run_.on_disk_error) return;
-  run_.on_disk_error({runtime()->id(), call, std::move(file), error});
+  if (!shared_state_.on_disk_error) return;
+  shared_state_.on_disk_error({runtime()->id(), call, std::move(file), error});
 }
 
 bool Kernel::HandleSyscall(Thread& thread) {
-  Charge(thread, kSyscallCost);
+  ChargeCpuTime(thread, kSyscallCost);
   const long number = thread.call.number;
-  if (calls().before != nullptr) calls().before(thread);
-  const SyscallTable::Handler handler = calls().HandlerOf(number);
+  if (syscall_table().before_handler != nullptr)
+    syscall_table().before_handler(thread);
+  const SyscallTable::Handler handler = syscall_table().HandlerOf(number);
   const Outcome outcome =
-      handler == nullptr ? thread.Unsupported(SyscallName(number), ENOSYS)
+      handler == nullptr ? thread.FailAsUnsupported(SyscallName(number), ENOSYS)
       : thread.call.closed_files.empty() ? handler(thread)
                                          : HandleOnClosedFiles(thread, handler);
   network_.DeliverLoopback();
@@ -245,15 +252,17 @@ bool Kernel::HandleSyscall(Thread& thread) {
     Block(thread, thread.call.deadline.value_or(kNever));
     return false;
   }
-  if (const auto& disk = thread.call.disk; disk != nullptr && disk->error != 0)
-    NoteDiskError(SyscallName(number), run_.calls.site_of(thread), disk->error);
+  if (const auto& disk = thread.call.disk_request;
+      disk != nullptr && disk->error != 0)
+    NoteDiskError(SyscallName(number),
+                  shared_state_.syscalls.site_file_of(thread), disk->error);
   if (outcome.kind == Outcome::Kind::kReturn) {
-    thread.tracee.Return(outcome.result);
-    if (run_.audited) AuditSyscall(thread, outcome.result);
-  } else if (run_.audited) {
-    AuditSyscall(thread, thread.tracee.Run());
+    thread.tracee.SetSyscallResult(outcome.result);
+    if (shared_state_.audited) AuditSyscall(thread, outcome.result);
+  } else if (shared_state_.audited) {
+    AuditSyscall(thread, thread.tracee.RunSyscall());
   }
-  const Nanos wait = ThrottleAfter(outcome, &thread);
+  const Nanos wait = ThrottleDelayAfter(outcome, &thread);
   thread.in_syscall = false;
   thread.call = {.number = number};
   if (thread.tracee.ended()) return false;
@@ -262,32 +271,37 @@ bool Kernel::HandleSyscall(Thread& thread) {
 }
 
 bool Kernel::IsOutOfTime() {
-  if (run_.out_of_time && run_.out_of_time() && !run_.sampler) {
-    run_.sampler.emplace();
+  if (shared_state_.out_of_time && shared_state_.out_of_time() &&
+      !shared_state_.sampler) {
+    shared_state_.sampler.emplace();
   }
-  return run_.sampler.has_value();
+  return shared_state_.sampler.has_value();
 }
 
 void Kernel::Resume(Thread& thread, int signal) {
-  thread.tracee.Continue(signal, run_.sampler ? 0 : Tracee::kWaitStep);
+  thread.tracee.Continue(signal, shared_state_.sampler ? 0 : Tracee::kWaitStep);
 }
 
 // Lets the thread compute until its next trapped call.
 bool Kernel::RunUntilSyscall(Thread& thread) {
   using Stop = Tracee::Stop;
   Tracee& tracee = thread.tracee;
-  SpinDetector watch(run_.compute_limit, &thread.spin_search_effort);
+  SpinDetector watch(shared_state_.max_cpu_without_syscall,
+                     &thread.spin_search_effort);
   int entries = 0;
   clock_.PublishToGuest();
   Resume(thread);
   while (!tracee.ended()) {
     if (tracee.stop() == Stop::kRunning) {
       if (!CheckRunningThread(thread, &watch)) return false;
-    } else if (tracee.stop() == Stop::kEntry) {
-      thread.call = {.number = tracee.call(), .arguments = tracee.arguments()};
-      if (!calls().IsUntrapped(tracee.call(), tracee.arguments())) break;
+    } else if (tracee.stop() == Stop::kSyscallEntry) {
+      thread.call = {.number = tracee.syscall_number(),
+                     .arguments = tracee.arguments()};
+      if (!syscall_table().IsUntrapped(tracee.syscall_number(),
+                                       tracee.arguments()))
+        break;
       RecordSigtrapAction(thread);
-      if (run_.audited) AuditSyscall(thread, tracee.Run());
+      if (shared_state_.audited) AuditSyscall(thread, tracee.RunSyscall());
       Resume(thread);
     } else if (tracee.stop() != Stop::kSignal) {
       Resume(thread);
@@ -295,28 +309,28 @@ bool Kernel::RunUntilSyscall(Thread& thread) {
       return false;
     }
   }
-  Charge(thread, clock_.CollectReadCost());
+  ChargeCpuTime(thread, clock_.CollectReadCost());
   return !tracee.ended();
 }
 
 bool Kernel::CheckRunningThread(Thread& thread, SpinDetector* watch) {
   Tracee& tracee = thread.tracee;
   if (IsOutOfTime()) {
-    run_.sampler->Poll(thread);
-    if (!run_.sampler->done()) return true;
-    if (run_.on_out_of_time) run_.on_out_of_time();
+    shared_state_.sampler->Poll(thread);
+    if (!shared_state_.sampler->done()) return true;
+    if (shared_state_.on_out_of_time) shared_state_.on_out_of_time();
     return false;
   }
-  const SpinDetector::Finding finding = watch->Poll(tracee);
-  if (finding == SpinDetector::Finding::kSpinning) {
-    ++run_.stats.spin_loops;
-    Charge(thread, clock_.CollectReadCost());
-    thread.spin_sleep =
-        std::clamp(2 * thread.spin_sleep, kFirstSpinSleep, kLongestSpinSleep);
-    Deschedule(thread, thread.spin_sleep);
+  const SpinDetector::PollResult finding = watch->Poll(tracee);
+  if (finding == SpinDetector::PollResult::kSpinning) {
+    ++shared_state_.stats.spin_loops;
+    ChargeCpuTime(thread, clock_.CollectReadCost());
+    thread.last_spin_sleep = std::clamp(2 * thread.last_spin_sleep,
+                                        kFirstSpinSleep, kLongestSpinSleep);
+    Deschedule(thread, thread.last_spin_sleep);
     return false;
   }
-  if (finding == SpinDetector::Finding::kOverCpuLimit) {
+  if (finding == SpinDetector::PollResult::kOverCpuLimit) {
     tracee.Interrupt();
     ReportUnsupported(
         thread.process,
@@ -331,17 +345,17 @@ bool Kernel::HandleSignalStop(Thread& thread, int* entries) {
   if (const Breakpoint* const breakpoint = HandleBreakpointHit(thread)) {
     return PassBreakpoint(thread, *breakpoint, entries);
   }
-  using Kind = cpu::Emulator::Kind;
+  using Kind = cpu::InstructionEmulator::Kind;
   const Kind kind = EmulateInstruction(thread);
-  const bool is_clock = kind == Kind::kClock;
+  const bool is_clock = kind == Kind::kClockRead;
   if (kind == Kind::kOther) {
     Resume(thread, SignalToDeliver(thread));
   } else if (is_clock ? clock_.HasReadingsLeft()
-                      : ++*entries < kEntriesPerTurn) {
+                      : ++*entries < kMaxTrapsPerTurn) {
     Resume(thread);
   } else {
-    Charge(thread, clock_.CollectReadCost() +
-                       (is_clock ? 0 : kEntriesPerTurn * kSyscallCost));
+    ChargeCpuTime(thread, clock_.CollectReadCost() +
+                              (is_clock ? 0 : kMaxTrapsPerTurn * kSyscallCost));
     runnable_.push_back(&thread);
     return false;
   }
@@ -353,25 +367,27 @@ bool Kernel::PassBreakpoint(Thread& thread, const Breakpoint& breakpoint,
   const bool is_new_entry = thread.resume_breakpoint != breakpoint.address;
   if (!is_new_entry) thread.resume_breakpoint = 0;
   bool is_watched = false;
-  for (const std::string& name : breakpoint.watched) {
-    if (!run_.watches_function(name)) continue;
+  for (const std::string& name : breakpoint.watched_names) {
+    if (!shared_state_.watches_function(name)) continue;
     is_watched = true;
-    if (is_new_entry && run_.on_function({.node = runtime()->id(),
-                                          .at = runtime()->busy_until(),
-                                          .function = name,
-                                          .ticket = ++run_.last_ticket})) {
-      thread.hold_ticket = run_.last_ticket;
+    if (is_new_entry &&
+        shared_state_.on_function({.node = runtime()->id(),
+                                   .at = runtime()->busy_until(),
+                                   .function = name,
+                                   .hold_id = ++shared_state_.last_hold_id})) {
+      thread.hold_id = shared_state_.last_hold_id;
       thread.resume_breakpoint = breakpoint.address;
-      Charge(thread, clock_.CollectReadCost());
+      ChargeCpuTime(thread, clock_.CollectReadCost());
       Block(thread, kNever);
       return false;
     }
   }
   if (!is_watched) {
     RemoveBreakpoint(thread, breakpoint);
-  } else if (++*entries == kEntriesPerTurn) {
+  } else if (++*entries == kMaxTrapsPerTurn) {
     thread.resume_breakpoint = breakpoint.address;
-    Charge(thread, clock_.CollectReadCost() + kEntriesPerTurn * kSyscallCost);
+    ChargeCpuTime(thread,
+                  clock_.CollectReadCost() + kMaxTrapsPerTurn * kSyscallCost);
     runnable_.push_back(&thread);
     return false;
   } else if (!StepOverBreakpoint(thread, breakpoint)) {
@@ -383,14 +399,15 @@ bool Kernel::PassBreakpoint(Thread& thread, const Breakpoint& breakpoint,
 
 void Kernel::AuditSyscall(const Thread& thread, std::int64_t result) {
   const bool has_data = !thread.tracee.ended();
-  run_.audit.AddSyscall({.at = runtime()->busy_until(),
-                         .node = runtime()->id(),
-                         .thread = thread.id,
-                         .program = thread.process.program,
-                         .name = SyscallName(thread.call.number),
-                         .arguments = thread.call.arguments,
-                         .result = has_data ? result : 0},
-                        has_data ? run_.calls.data_of(thread, result) : "");
+  shared_state_.audit.AddSyscall(
+      {.at = runtime()->busy_until(),
+       .node = runtime()->id(),
+       .thread = thread.id,
+       .program = thread.process.program,
+       .name = SyscallName(thread.call.number),
+       .arguments = thread.call.arguments,
+       .result = has_data ? result : 0},
+      has_data ? shared_state_.syscalls.audit_data_of(thread, result) : "");
 }
 
 }  // namespace wringer::sim::guest

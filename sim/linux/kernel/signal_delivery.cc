@@ -29,7 +29,7 @@ bool StopsProcess(const Tracee& tracee, int signal) {
   return ((status.caught | status.ignored) & SignalBit(signal)) == 0;
 }
 
-bool IsOfIntervalTimer(int signal) {
+bool IsIntervalTimerSignal(int signal) {
   return signal == SIGALRM || signal == SIGVTALRM || signal == SIGPROF;
 }
 
@@ -38,7 +38,7 @@ bool IsOfIntervalTimer(int signal) {
 void NormalizeSignalInfo(siginfo_t* info) {
   if (info->si_signo == SIGCHLD) info->si_utime = info->si_stime = 0;
   // The supervisor sends these with kill, and has no id in the sandbox.
-  if (IsOfIntervalTimer(info->si_signo) && info->si_code == SI_USER &&
+  if (IsIntervalTimerSignal(info->si_signo) && info->si_code == SI_USER &&
       info->si_pid == 0) {
     info->si_code = SI_KERNEL;
     info->si_uid = 0;
@@ -47,18 +47,19 @@ void NormalizeSignalInfo(siginfo_t* info) {
 
 void RestoreSignalAction(Thread& thread, int signal,
                          const SignalAction& action) {
-  std::memcpy(thread.kernel.sandbox().page().scratch, &action, sizeof action);
+  std::memcpy(thread.kernel.sandbox().shared_page().scratch, &action,
+              sizeof action);
   thread.tracee.InjectSyscall(
       kSyscallInstruction, SYS_rt_sigaction,
       {std::uint64_t(signal), kScratchAddress, 0, sizeof(SignalSet)});
 }
 
-cpu::Emulator::Kind EmulateInstruction(Thread& thread) {
-  using Kind = cpu::Emulator::Kind;
+cpu::InstructionEmulator::Kind EmulateInstruction(Thread& thread) {
+  using Kind = cpu::InstructionEmulator::Kind;
   Tracee& tracee = thread.tracee;
   if (tracee.signal() != SIGSEGV) return Kind::kOther;
   cpu::Registers registers = tracee.registers();
-  const Kind kind = cpu::Emulator::Execute(
+  const Kind kind = cpu::InstructionEmulator::Execute(
       tracee.NextInstruction(),
       [&] { return thread.kernel.clocks().ReadForGuest(); }, &registers);
   if (kind == Kind::kOther) return kind;
@@ -75,7 +76,7 @@ int SignalToDeliver(Thread& thread) {
                                     "a signal that stops the process");
     return 0;
   }
-  if (signal == SIGCHLD || IsOfIntervalTimer(signal)) {
+  if (signal == SIGCHLD || IsIntervalTimerSignal(signal)) {
     siginfo_t info = tracee.SignalInfo();
     NormalizeSignalInfo(&info);
     tracee.SetSignalInfo(info);

@@ -12,7 +12,7 @@ void RestoreSignalAction(Thread& thread, int signal,
 
 // Guests may not execute instructions that tell the real time or describe the
 // real CPU. If the signal is the SIGSEGV of such an instruction, executes it.
-cpu::Emulator::Kind EmulateInstruction(Thread& thread);
+cpu::InstructionEmulator::Kind EmulateInstruction(Thread& thread);
 
 // Removes facts of the host and traces of the supervisor from a signal that a
 // guest is about to see.

@@ -52,7 +52,7 @@ constexpr Slice kRoutineRefusals[] = {"rseq", "clone3", "/dev/tty"};
 constexpr Slice kWritableDirectories[] = {
     kDataMountPoint, "/tmp", "/run", "/var/tmp", "/var/run", "/dev/shm"};
 constexpr Slice kWritePrefix = "write to ";
-constexpr Slice kHiddenSuffix = ", which exists only on the host";
+constexpr Slice kHostOnlySuffix = ", which exists only on the host";
 
 // With `starts_word`, "sigsegv" does not match "libsigsegv".
 bool HasMarker(Slice line, Slice marker, bool starts_word) {
@@ -86,7 +86,7 @@ bool MentionsPid(Slice line) {
 // Interpreters try to cache compiled code beside their libraries.
 bool IsCodeCache(Slice path) { return absl::StrContains(path, "__pycache__"); }
 
-bool IsHarmless(const Refusal& refusal) {
+bool IsHarmless(const RefusedRequest& refusal) {
   return std::ranges::count(kRoutineRefusals, Slice(refusal.what)) != 0;
 }
 
@@ -111,14 +111,14 @@ void StartLog::AddLine(Slice line) {
   if (line.empty()) return;
   if (lines_.size() == kMaxStoredLines) lines_.pop_front();
   lines_.emplace_back(line.substr(0, kMaxStoredLineBytes));
-  sequence_at_last_line_ = sequence_;
+  sequence_at_last_line_ = refusal_sequence_;
 }
 
 void StartLog::AddRefusal(const std::string& program, Slice what, int error) {
   std::pair key(program, std::string(what));
   if (refusals_.size() == kMaxRefusals && !refusals_.contains(key)) return;
-  Entry& entry = refusals_[std::move(key)];
-  entry = {error, entry.count + 1, ++sequence_};
+  RefusalStats& entry = refusals_[std::move(key)];
+  entry = {error, entry.count + 1, ++refusal_sequence_};
 }
 
 bool StartLog::IsVisible(const std::string& path) const {
@@ -135,7 +135,7 @@ void StartLog::AddMissingPath(const std::string& program,
     if (!IsAtOrUnder(path, "/dev/shm")) AddRefusal(program, path, ENOENT);
   } else if (!has_image_ && !IsAtOrUnder(path, "/run") &&
              !IsAtOrUnder(path, "/var/run") && ExistsOnHost(path)) {
-    AddRefusal(program, absl::StrCat(path, kHiddenSuffix), ENOENT);
+    AddRefusal(program, absl::StrCat(path, kHostOnlySuffix), ENOENT);
   }
 }
 
@@ -146,13 +146,13 @@ void StartLog::AddFailedWrite(const std::string& program,
   AddRefusal(program, absl::StrCat(kWritePrefix, path), ENOENT);
 }
 
-std::vector<Refusal> StartLog::refusals() const {
-  std::map<std::uint64_t, Refusal, std::greater<>> by_sequence;
+std::vector<RefusedRequest> StartLog::refusals() const {
+  std::map<std::uint64_t, RefusedRequest, std::greater<>> by_sequence;
   for (const auto& [key, entry] : refusals_) {
     by_sequence[entry.sequence] = {key.first, key.second, entry.error,
                                    entry.count};
   }
-  std::vector<Refusal> all;
+  std::vector<RefusedRequest> all;
   for (auto& [sequence, refusal] : by_sequence) all.push_back(refusal);
   return all;
 }
@@ -174,7 +174,7 @@ std::string StartLog::RefusalList() const {
   std::set<std::string> harmless;
   // Programs that met the same refusal share a line.
   std::vector<std::pair<std::string, std::string>> rows;
-  for (const Refusal& refusal : refusals()) {
+  for (const RefusedRequest& refusal : refusals()) {
     if (IsHarmless(refusal)) {
       harmless.insert(refusal.what);
       continue;
@@ -309,9 +309,9 @@ std::string StartLog::AdviceFromRefusals() const {
 // A refusal is a suspect only if there was no sign of life after it.
 std::string StartLog::AdviceForLastRefusal() const {
   if (has_listened_) return "";
-  for (const Refusal& refusal : refusals()) {
+  for (const RefusedRequest& refusal : refusals()) {
     if (IsHarmless(refusal) || IsCodeCache(refusal.what)) continue;
-    const Entry& entry = refusals_.at({refusal.program, refusal.what});
+    const RefusalStats& entry = refusals_.at({refusal.program, refusal.what});
     if (entry.sequence <= sequence_at_last_line_) break;
     if (refusal.what == kIpv6Refusal) {
       return absl::StrCat("nodes have no IPv6 addresses. Give ",
@@ -321,7 +321,7 @@ std::string StartLog::AdviceForLastRefusal() const {
     return absl::StrCat(
         "nothing was printed after this refusal: ", refusal.what, ". If ",
         refusal.program, " depends on it, ",
-        absl::EndsWith(refusal.what, kHiddenSuffix)
+        absl::EndsWith(refusal.what, kHostOnlySuffix)
             ? "add its directory to `folders`"
             : "look for a setting that avoids it; "
               "docs/reference/compatibility.md lists what is simulated");

@@ -42,12 +42,12 @@ class StartLog {
   void NoteListening() { has_listened_ = true; }
 
   // The most recent first.
-  std::vector<Refusal> refusals() const;
+  std::vector<RefusedRequest> refusals() const;
   // See Guests::ExplainFailedStart.
   std::string Explain(Slice advice) const;
 
  private:
-  struct Entry {
+  struct RefusalStats {
     int error = 0;
     std::uint64_t count = 0;
     std::uint64_t sequence = 0;  // of the latest occurrence
@@ -67,8 +67,8 @@ class StartLog {
   std::deque<std::string> lines_;
   std::optional<ProcessCrash> last_crash_;
   // By program and what was refused.
-  std::map<std::pair<std::string, std::string>, Entry> refusals_;
-  std::uint64_t sequence_ = 0;
+  std::map<std::pair<std::string, std::string>, RefusalStats> refusals_;
+  std::uint64_t refusal_sequence_ = 0;
   std::uint64_t sequence_at_last_line_ = 0;
   bool has_listened_ = false;
 };

@@ -46,8 +46,8 @@ void SyscallTable::Add(long number, Row row) {
   rows_[std::size_t(number)] = std::move(row);
 }
 
-void SyscallTable::Replace(std::initializer_list<long> numbers,
-                           Handler handler) {
+void SyscallTable::ReplaceHandler(std::initializer_list<long> numbers,
+                                  Handler handler) {
   for (const long number : numbers) {
     if (!cpu::HasSyscall(number)) continue;
     rows_[std::size_t(number)] = {handler, false, {}, SupportOf(number)};
@@ -55,21 +55,24 @@ void SyscallTable::Replace(std::initializer_list<long> numbers,
 }
 
 void SyscallTable::LeaveUntrapped(std::initializer_list<long> numbers) {
-  for (const long number : numbers) Add(number, {nullptr, true, {}, Support{}});
+  for (const long number : numbers)
+    Add(number, {nullptr, true, {}, SupportStatus{}});
 }
 
 void SyscallTable::Handle(std::initializer_list<long> numbers, Handler handler,
-                          Support support) {
+                          SupportStatus support) {
   for (const long number : numbers) Add(number, {handler, false, {}, support});
 }
 
-void SyscallTable::HandleIf(long number, std::vector<Condition> conditions,
-                            Handler handler, Support support) {
+void SyscallTable::HandleIf(long number,
+                            std::vector<ArgumentCondition> conditions,
+                            Handler handler, SupportStatus support) {
   Add(number, {handler, true, std::move(conditions), support});
 }
 
-void SyscallTable::Pass(std::initializer_list<long> numbers, Support support) {
-  Handle(numbers, [](Thread&) { return Outcome::Pass(); }, support);
+void SyscallTable::PassThrough(std::initializer_list<long> numbers,
+                               SupportStatus support) {
+  Handle(numbers, [](Thread&) { return Outcome::PassThrough(); }, support);
 }
 
 void SyscallTable::Ignore(std::initializer_list<long> numbers,
@@ -87,10 +90,10 @@ void SyscallTable::Refuse(std::initializer_list<long> numbers,
 
 void SyscallTable::MarkUnsupported(std::initializer_list<long> numbers,
                                    const char* reason) {
-  Handle(numbers, nullptr, {Support::Level::kUnsupported, reason});
+  Handle(numbers, nullptr, {SupportStatus::Level::kUnsupported, reason});
 }
 
-std::optional<Support> SyscallTable::SupportOf(long number) const {
+std::optional<SupportStatus> SyscallTable::SupportOf(long number) const {
   const auto index = std::size_t(number);
   return index < rows_.size() ? rows_[index].support : std::nullopt;
 }
@@ -98,10 +101,11 @@ std::optional<Support> SyscallTable::SupportOf(long number) const {
 bool SyscallTable::IsUntrapped(long number, const Arguments& arguments) const {
   if (std::size_t(number) >= rows_.size()) return false;
   const Row& row = rows_[std::size_t(number)];
-  for (const Condition& test : row.trap_if) {
-    if ((arguments[test.argument] & test.mask) == test.equals) return false;
+  for (const ArgumentCondition& test : row.trap_if) {
+    if ((arguments[test.argument_index] & test.mask) == test.equals)
+      return false;
   }
-  return row.free;
+  return row.is_untrapped;
 }
 
 SyscallTable::Handler SyscallTable::HandlerOf(long number) const {
@@ -118,13 +122,13 @@ std::vector<sock_filter> SyscallTable::MakeFilter(bool traps_all) const {
       FilterLoad(offsetof(seccomp_data, nr))};
   for (std::uint32_t number = 0; number < rows_.size(); ++number) {
     const Row& row = rows_[number];
-    if (traps_all || !row.free) continue;
-    std::vector<Condition> tests = row.trap_if;
+    if (traps_all || !row.is_untrapped) continue;
+    std::vector<ArgumentCondition> tests = row.trap_if;
     tests.insert(tests.end(), row.stop_if.begin(), row.stop_if.end());
     filter.push_back(FilterSkipUnless(number, 4 * tests.size() + 1));
-    for (const Condition& test : tests) {
+    for (const ArgumentCondition& test : tests) {
       filter.push_back(
-          FilterLoad(offsetof(seccomp_data, args) + 8 * test.argument));
+          FilterLoad(offsetof(seccomp_data, args) + 8 * test.argument_index));
       filter.push_back({BPF_ALU | BPF_AND | BPF_K, 0, 0, test.mask});
       filter.push_back(FilterSkipUnless(test.equals, 1));
       filter.push_back(FilterReturn(SECCOMP_RET_TRACE));

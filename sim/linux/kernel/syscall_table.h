@@ -22,12 +22,12 @@ struct Thread;
 // The result of a syscall handler.
 struct Outcome {
   enum class Kind : std::uint8_t {
-    kReturn,  // the guest gets `result`; a negative one is an errno
-    kPass,    // the real kernel executes the call; it must not block there
-    kBlock,   // the handler runs again when the thread is woken
+    kReturn,       // the guest gets `result`; a negative one is an errno
+    kPassThrough,  // the real kernel executes the call; it must not block there
+    kBlock,        // the handler runs again when the thread is woken
   };
   Outcome(std::int64_t value) : result(value) {}  // NOLINT: implicit
-  static Outcome Pass() { return Outcome(Kind::kPass); }
+  static Outcome PassThrough() { return Outcome(Kind::kPassThrough); }
   static Outcome Block() { return Outcome(Kind::kBlock); }
   bool blocks() const { return kind == Kind::kBlock; }
 
@@ -45,7 +45,7 @@ std::vector<long> KnownSyscalls();
 
 // How closely a syscall, socket option, message flag or ioctl matches
 // Linux. Every level except kSupported needs a note.
-struct Support {
+struct SupportStatus {
   enum class Level : std::uint8_t {
     kSupported,    // behaves as it does for an unprivileged user on Linux
     kPartial,      // works, except as the note says
@@ -56,14 +56,14 @@ struct Support {
   Level level = Level::kSupported;
   const char* note = "";
 };
-constexpr Support Partial(const char* note) {
-  return {Support::Level::kPartial, note};
+constexpr SupportStatus Partial(const char* note) {
+  return {SupportStatus::Level::kPartial, note};
 }
-constexpr Support Ignored(const char* reason) {
-  return {Support::Level::kIgnored, reason};
+constexpr SupportStatus Ignored(const char* reason) {
+  return {SupportStatus::Level::kIgnored, reason};
 }
-constexpr Support Refused(const char* reason) {
-  return {Support::Level::kRefused, reason};
+constexpr SupportStatus Refused(const char* reason) {
+  return {SupportStatus::Level::kRefused, reason};
 }
 
 class SyscallTable {
@@ -72,8 +72,8 @@ class SyscallTable {
   // has waited for.
   using Handler = Outcome (*)(Thread&);
   // A test of the lower 32 bits of an argument.
-  struct Condition {
-    std::uint32_t argument = 0;
+  struct ArgumentCondition {
+    std::uint32_t argument_index = 0;
     std::uint32_t mask = 0;
     std::uint32_t equals = 0;
   };
@@ -84,24 +84,25 @@ class SyscallTable {
     enum class Kind : std::uint8_t { kSocketOption, kMessageFlag, kIoctl };
     Kind kind = Kind::kSocketOption;
     const char* name = "";
-    Support support{};
+    SupportStatus support{};
   };
 
   // These calls never stop the guest, except in an audit.
   void LeaveUntrapped(std::initializer_list<long> numbers);
   void Handle(std::initializer_list<long> numbers, Handler handler,
-              Support support = {});
+              SupportStatus support = {});
   // The syscall is trapped only if one of the conditions holds.
-  void HandleIf(long number, std::vector<Condition> conditions, Handler handler,
-                Support support = {});
+  void HandleIf(long number, std::vector<ArgumentCondition> conditions,
+                Handler handler, SupportStatus support = {});
   // An untrapped syscall stops the guest if the condition holds, so that the
   // supervisor sees it. It still takes no simulated time.
-  void StopIf(long number, Condition condition) {
+  void StopIf(long number, ArgumentCondition condition) {
     rows_[std::size_t(number)].stop_if.push_back(condition);
   }
   // The real kernel executes these syscalls. They are trapped so that they cost
   // time and can end a turn.
-  void Pass(std::initializer_list<long> numbers, Support support = {});
+  void PassThrough(std::initializer_list<long> numbers,
+                   SupportStatus support = {});
   // These calls return 0 and do nothing.
   void Ignore(std::initializer_list<long> numbers, const char* reason);
   // These calls fail with ENOSYS, as on a kernel that was built without them.
@@ -111,10 +112,10 @@ class SyscallTable {
   void MarkUnsupported(std::initializer_list<long> numbers, const char* reason);
   void AddFeature(const Feature& feature) { features_.push_back(feature); }
   // Gives calls that already have a row another handler, and traps them.
-  void Replace(std::initializer_list<long> numbers, Handler handler);
+  void ReplaceHandler(std::initializer_list<long> numbers, Handler handler);
 
   // Returns nothing if the call has no row.
-  std::optional<Support> SupportOf(long number) const;
+  std::optional<SupportStatus> SupportOf(long number) const;
   const std::vector<Feature>& features() const { return features_; }
   bool IsUntrapped(long number, const Arguments& arguments) const;
   // Null for an unsupported call.
@@ -123,20 +124,20 @@ class SyscallTable {
 
   // Returns the bytes that a successful call has read or written, for the
   // audit.
-  std::string (*data_of)(const Thread&, std::int64_t result) = nullptr;
+  std::string (*audit_data_of)(const Thread&, std::int64_t result) = nullptr;
   // Returns SiteEvent::file for a call that has not begun, or "" if it is no
   // site.
-  std::string (*site_of)(const Thread&) = nullptr;
+  std::string (*site_file_of)(const Thread&) = nullptr;
   // Runs before the handler of each trapped call.
-  void (*before)(Thread&) = nullptr;
+  void (*before_handler)(Thread&) = nullptr;
 
  private:
   struct Row {
     Handler handler = nullptr;
-    bool free = false;
-    std::vector<Condition> trap_if;
-    std::optional<Support> support;
-    std::vector<Condition> stop_if{};
+    bool is_untrapped = false;
+    std::vector<ArgumentCondition> trap_if;
+    std::optional<SupportStatus> support;
+    std::vector<ArgumentCondition> stop_if{};
   };
   void Add(long number, Row row);
 

@@ -44,7 +44,7 @@ void Thread::SetDeadline(Nanos deadline) {
   call.deadline = waits ? deadline + kTimerSlack : deadline;
 }
 
-bool Thread::Expired() {
+bool Thread::DeadlineExpired() {
   return call.deadline && kernel.clocks().Monotonic() >= *call.deadline;
 }
 
@@ -55,22 +55,23 @@ Nanos Thread::TimeLeft() {
 
 bool Thread::HasSignal() {
   call.interruptible = true;
-  if (!may_have_signal && !process.owns_descriptors) return false;
+  if (!may_have_signal && !process.may_receive_sigio) return false;
   const ThreadStatus status = tracee.Status();
   may_have_signal = status.pending != 0;
-  const SignalSet blocked = call.signal_mask == 0
-                                ? status.blocked
-                                : tracee.Read<SignalSet>(call.signal_mask);
+  const SignalSet blocked =
+      call.signal_mask_address == 0
+          ? status.blocked
+          : tracee.Read<SignalSet>(call.signal_mask_address);
   const SignalSet ignored =
       status.ignored | (kIgnoredByDefault & ~status.caught);
   return (status.pending & ~blocked & ~ignored) != 0;
 }
 
 Outcome Thread::Interrupt(bool restarts) {
-  if (call.signal_mask != 0) {
+  if (call.signal_mask_address != 0) {
     // The handler must run under that mask, and the old one return afterwards.
-    return tracee.RunOtherSyscall(SYS_rt_sigsuspend,
-                                  {call.signal_mask, sizeof(SignalSet)});
+    return tracee.RunOtherSyscall(
+        SYS_rt_sigsuspend, {call.signal_mask_address, sizeof(SignalSet)});
   }
   if (!restarts) return -EINTR;
   // The kernel restarts no call that was skipped. On arm64, it takes the first
@@ -79,24 +80,24 @@ Outcome Thread::Interrupt(bool restarts) {
   return kRestartSyscall;
 }
 
-Outcome Thread::BlockUntil(Change change) {
+Outcome Thread::BlockUntil(WakeEvent change) {
   tracee.ReenterSyscall();
   if (HasSignal()) return Interrupt(/*restarts=*/true);
-  call.awaits = change;
+  call.awaited_event = change;
   return Outcome::Block();
 }
 
 Outcome Thread::WaitForDisk() {
-  call.disk->on_done = [this] { kernel.Wake(*this); };
+  call.disk_request->on_done = [this] { kernel.Wake(*this); };
   return Outcome::Block();
 }
 
 Outcome Thread::Refuse(Slice what, int error) {
-  kernel.log().AddRefusal(process.program, what, error);
+  kernel.start_log().AddRefusal(process.program, what, error);
   return -error;
 }
 
-Outcome Thread::Unsupported(Slice what, int error) {
+Outcome Thread::FailAsUnsupported(Slice what, int error) {
   kernel.ReportUnsupported(process, what);
   return Refuse(what, error);
 }

@@ -32,12 +32,12 @@ struct Process;
 
 // Events that cannot be polled on a descriptor. A syscall that waits for one is
 // retried whenever it occurs.
-enum class Change : std::uint8_t {
+enum class WakeEvent : std::uint8_t {
   kNone,
   kSignal,  // a signal was sent to the process, or a child has ended
   // A file lock, a semaphore, a FIFO or the backlog of a Unix socket may have
   // become available.
-  kUnlock,
+  kResourceReleased,
   kAioCompletion,
 };
 
@@ -51,16 +51,17 @@ struct SyscallState {
   std::optional<Nanos> deadline{};  // on the guests' monotonic clock
   std::uint64_t bytes_done = 0;
   std::uint64_t items_done = 0;  // messages of recvmmsg, requests of io_submit
-  bool begun = false;            // the part that must happen only once is done
+  // The part that must happen only once is done.
+  bool one_time_work_done = false;
   std::int64_t result = 0;
   // The address of the syscall's temporary signal mask; 0 if it has none.
-  std::uint64_t signal_mask = 0;
+  std::uint64_t signal_mask_address = 0;
   bool interruptible = false;
   // The call did no work: it has read a clock, or polled without success.
-  bool idle = false;
-  bool prints = false;  // it has written to the node's log
-  Change awaits = Change::kNone;
-  std::shared_ptr<DiskRequest> disk{};
+  bool did_no_work = false;
+  bool wrote_output = false;  // it has written to the node's log
+  WakeEvent awaited_event = WakeEvent::kNone;
+  std::shared_ptr<DiskRequest> disk_request{};
   int lock_holder = 0;  // the process for which F_SETLKW waits
   bool has_blocked = false;
   // The files whose descriptors were closed after that, by the index of the
@@ -69,9 +70,9 @@ struct SyscallState {
 
   struct FutexWait {
     std::uint64_t address = 0;
-    std::uint32_t bits = 0;
+    std::uint32_t bitset = 0;
     bool shared = false;
-    std::uint64_t ticket = 0;  // waiters are woken in this order
+    std::uint64_t wake_order = 0;  // waiters are woken in this order
     bool woken = false;
   };
   std::optional<FutexWait> futex{};
@@ -87,7 +88,7 @@ struct Thread {
   // Only the first timeout or deadline of a call counts.
   void SetTimeout(Nanos timeout);
   void SetDeadline(Nanos deadline);
-  bool Expired();
+  bool DeadlineExpired();
   Nanos TimeLeft();
   // True if a signal would interrupt the call. If not, the next one wakes the
   // thread.
@@ -96,13 +97,13 @@ struct Thread {
   Outcome Interrupt(bool restarts);
   // Blocks until `change` or a signal. Call it after the real call has run
   // without success.
-  Outcome BlockUntil(Change change);
+  Outcome BlockUntil(WakeEvent change);
   // Blocks until call.disk is done.
   Outcome WaitForDisk();
   // Records `what` as refused, and returns the error.
   Outcome Refuse(Slice what, int error);
   // Like Refuse, but the run then gets no verdict.
-  Outcome Unsupported(Slice what, int error);
+  Outcome FailAsUnsupported(Slice what, int error);
 
   Kernel& kernel;
   Process& process;
@@ -111,7 +112,7 @@ struct Thread {
   enum class State : std::uint8_t { kRunnable, kBlocked, kGone };
   State state = State::kRunnable;
   bool in_syscall = false;
-  std::uint64_t hold_ticket = 0;  // not 0: the ticket for Kernel::Release
+  std::uint64_t hold_id = 0;  // not 0: the ticket for Kernel::ReleaseHeldThread
   // The thread's turn has ended at this breakpoint, which it will hit again.
   std::uint64_t resume_breakpoint = 0;
   SyscallState call;
@@ -122,17 +123,17 @@ struct Thread {
     Descriptor copy;
     short events = 0;
   };
-  std::vector<PolledDescriptor> awaited;
+  std::vector<PolledDescriptor> awaited_descriptors;
   Alarm timeout;
-  bool may_have_signal = false;  // if false, nobody has sent it one
-  int last_signal = 0;           // that was delivered to it
-  int idle_syscalls = 0;         // in a row
-  int eagain_syscalls = 0;       // in a row, apart from idle calls
-  std::int64_t prints = 0;       // since its last call that blocked
+  bool may_have_signal = false;            // if false, nobody has sent it one
+  int last_signal = 0;                     // that was delivered to it
+  int idle_syscalls = 0;                   // in a row
+  int eagain_syscalls = 0;                 // in a row, apart from idle calls
+  std::int64_t prints_since_blocking = 0;  // since its last call that blocked
   std::uint64_t clear_child_tid = 0;
   int nice = 0;  // only reported; it does not affect the schedule
   Nanos cpu_time = 0;
-  Nanos spin_sleep = 0;  // the last one, since the last trapped call
+  Nanos last_spin_sleep = 0;  // the last one, since the last trapped call
   std::int64_t spin_search_effort = 0;  // see SpinDetector
 };
 
@@ -151,7 +152,7 @@ struct SignalAction {
 };
 
 // The real, effective and saved id.
-using ProcessIds = std::array<std::uint32_t, 3>;
+using CredentialIds = std::array<std::uint32_t, 3>;
 
 struct Process {
   // True for the first process of the node's own command, or of its setup.
@@ -166,12 +167,12 @@ struct Process {
   Process* parent = nullptr;  // null: process 1
   // Set if this is the first process of a command.
   std::optional<Command> command{};
-  Command origin{};  // the command from which it descends
+  Command ancestor_command{};  // the command from which it descends
   // What the first process of a command is about to execute; else empty.
   std::string exec_target{};
   // In a container they can change, but the real kernel knows only root.
-  ProcessIds users{};
-  ProcessIds groups{};
+  CredentialIds user_ids{};
+  CredentialIds group_ids{};
   // The first has the id of the process.
   std::vector<std::unique_ptr<Thread>> threads{};
   Thread* vfork_parent = nullptr;  // waits until our execve or end
@@ -180,8 +181,8 @@ struct Process {
   bool is_subreaper = false;  // it adopts the orphans among its descendants
   // After F_SETOWN, the real kernel may send it SIGIO during any call of any
   // guest, so the supervisor looks at its pending signals after each turn.
-  bool owns_descriptors = false;
-  SignalSet seen_pending = 0;
+  bool may_receive_sigio = false;
+  SignalSet seen_pending_signals = 0;
   // The last argument of rt_sigaction for SIGSEGV, if that has set a handler.
   std::optional<SignalAction> segv_action{};
   std::optional<SignalAction> trap_action{};  // unless it is the default
@@ -199,7 +200,7 @@ struct Process {
   };
   std::unique_ptr<IntervalTimer> real_timer{};  // alarm, setitimer
   std::map<int, PosixTimer> timers{};
-  int next_timer = 0;
+  int next_timer_id = 0;
 
   Nanos started_at = 0;  // on the guests' monotonic clock
   Nanos cpu_time = 0;

@@ -28,9 +28,9 @@ static_assert(sizeof(GuestMsghdr) == sizeof(msghdr));
 
 constexpr std::uint64_t kMaxControlBytes = 64 << 10;
 
-Transfer TransferFromSpans(std::vector<Transfer::Span> spans) {
-  Transfer transfer{.spans = std::move(spans)};
-  for (Transfer::Span& span : transfer.spans) {
+IoTransfer TransferFromSpans(std::vector<IoTransfer::Span> spans) {
+  IoTransfer transfer{.spans = std::move(spans)};
+  for (IoTransfer::Span& span : transfer.spans) {
     span.size = std::min(span.size, kMaxSpanBytes - transfer.size);
     transfer.size += span.size;
   }
@@ -39,9 +39,9 @@ Transfer TransferFromSpans(std::vector<Transfer::Span> spans) {
 
 }  // namespace
 
-Transfer Transfer::Of(const Thread& thread) {
+IoTransfer IoTransfer::OfSyscall(const Thread& thread) {
   const Arguments& a = thread.call.arguments;
-  Transfer transfer;
+  IoTransfer transfer;
   switch (thread.call.number) {
     case SYS_recvmsg:
     case SYS_sendmsg:
@@ -60,7 +60,7 @@ Transfer Transfer::Of(const Thread& thread) {
     case SYS_sendto:
       transfer = OfBuffer(a[1], a[2]);
       transfer.flags = int(a[3]);
-      transfer.peer = a[4];
+      transfer.peer_address = a[4];
       transfer.peer_size_address = a[5];
       return transfer;
     case SYS_pread64:
@@ -73,19 +73,19 @@ Transfer Transfer::Of(const Thread& thread) {
   }
 }
 
-Transfer Transfer::OfMessage(const Thread& thread, std::uint64_t address,
-                             int flags) {
+IoTransfer IoTransfer::OfMessage(const Thread& thread, std::uint64_t address,
+                                 int flags) {
   const auto message = thread.tracee.Read<GuestMsghdr>(address);
-  Transfer transfer = OfVector(thread, message.spans, message.span_count);
+  IoTransfer transfer = OfVector(thread, message.spans, message.span_count);
   transfer.flags = flags;
-  transfer.peer = message.name;
+  transfer.peer_address = message.name;
   transfer.peer_size_address = address + offsetof(GuestMsghdr, name_size);
-  transfer.message = address;
+  transfer.msghdr_address = address;
   return transfer;
 }
 
-Transfer Transfer::OfVector(const Thread& thread, std::uint64_t address,
-                            std::uint64_t count) {
+IoTransfer IoTransfer::OfVector(const Thread& thread, std::uint64_t address,
+                                std::uint64_t count) {
   const std::string bytes = thread.tracee.ReadBytes(
       address, std::min(count, kMaxIovecs) * sizeof(Span));
   std::vector<Span> spans(bytes.size() / sizeof(Span));
@@ -95,18 +95,18 @@ Transfer Transfer::OfVector(const Thread& thread, std::uint64_t address,
   return TransferFromSpans(std::move(spans));
 }
 
-Transfer Transfer::OfBuffer(std::uint64_t address, std::uint64_t size) {
+IoTransfer IoTransfer::OfBuffer(std::uint64_t address, std::uint64_t size) {
   return TransferFromSpans({{address, size}});
 }
 
-Transfer Transfer::OfBytes(std::string bytes) {
-  Transfer transfer;
+IoTransfer IoTransfer::OfBytes(std::string bytes) {
+  IoTransfer transfer;
   transfer.size = bytes.size();
   transfer.supervisor_bytes = std::move(bytes);
   return transfer;
 }
 
-Transfer::Span Transfer::SpanAt(std::uint64_t at) const {
+IoTransfer::Span IoTransfer::SpanAt(std::uint64_t at) const {
   for (const Span& span : spans) {
     if (at < span.size) return {span.address + at, span.size - at};
     at -= span.size;
@@ -114,8 +114,8 @@ Transfer::Span Transfer::SpanAt(std::uint64_t at) const {
   return {};
 }
 
-std::string Transfer::Gather(const Thread& thread, std::uint64_t from,
-                             std::uint64_t n) const {
+std::string IoTransfer::Gather(const Thread& thread, std::uint64_t from,
+                               std::uint64_t n) const {
   if (supervisor_bytes) return supervisor_bytes->substr(from, n);
   n = std::min(n, size - from);
   std::string bytes;
@@ -129,7 +129,7 @@ std::string Transfer::Gather(const Thread& thread, std::uint64_t from,
   return bytes;
 }
 
-bool Transfer::Scatter(Thread& thread, std::uint64_t at, Slice bytes) const {
+bool IoTransfer::Scatter(Thread& thread, std::uint64_t at, Slice bytes) const {
   while (!bytes.empty() && at < size) {
     const Span span = SpanAt(at);
     const Slice part = bytes.substr(0, span.size);
@@ -140,26 +140,27 @@ bool Transfer::Scatter(Thread& thread, std::uint64_t at, Slice bytes) const {
   return true;
 }
 
-void Transfer::SetSender(Thread& thread, Slice sender, int message_flags,
-                         Slice control) const {
-  WriteWithLength(thread, peer, peer_size_address, sender);
-  if (message == 0) return;
+void IoTransfer::SetSender(Thread& thread, Slice sender, int message_flags,
+                           Slice control) const {
+  WriteWithLength(thread, peer_address, peer_size_address, sender);
+  if (msghdr_address == 0) return;
   if (!control.empty()) {
-    const auto header = thread.tracee.Read<GuestMsghdr>(message);
+    const auto header = thread.tracee.Read<GuestMsghdr>(msghdr_address);
     if (header.control_size < control.size() ||
         !thread.tracee.WriteBytes(header.control, control)) {
       message_flags |= MSG_CTRUNC;
       control = "";
     }
   }
-  thread.tracee.Write(message + offsetof(GuestMsghdr, control_size),
+  thread.tracee.Write(msghdr_address + offsetof(GuestMsghdr, control_size),
                       std::uint64_t{control.size()});
-  thread.tracee.Write(message + offsetof(GuestMsghdr, flags), message_flags);
+  thread.tracee.Write(msghdr_address + offsetof(GuestMsghdr, flags),
+                      message_flags);
 }
 
-std::string Transfer::ReadControl(const Thread& thread) const {
-  if (message == 0) return "";
-  const auto header = thread.tracee.Read<GuestMsghdr>(message);
+std::string IoTransfer::ReadControl(const Thread& thread) const {
+  if (msghdr_address == 0) return "";
+  const auto header = thread.tracee.Read<GuestMsghdr>(msghdr_address);
   return thread.tracee.ReadBytes(
       header.control, std::min(header.control_size, kMaxControlBytes));
 }

@@ -12,18 +12,18 @@
 
 namespace wringer::sim::guest {
 
-struct Transfer {
+struct IoTransfer {
   // Describes the thread's call.
-  static Transfer Of(const Thread& thread);
+  static IoTransfer OfSyscall(const Thread& thread);
   // Describes the msghdr at `address`.
-  static Transfer OfMessage(const Thread& thread, std::uint64_t address,
-                            int flags);
+  static IoTransfer OfMessage(const Thread& thread, std::uint64_t address,
+                              int flags);
   // Describes the `count` iovecs at `address`.
-  static Transfer OfVector(const Thread& thread, std::uint64_t address,
-                           std::uint64_t count);
-  static Transfer OfBuffer(std::uint64_t address, std::uint64_t size);
+  static IoTransfer OfVector(const Thread& thread, std::uint64_t address,
+                             std::uint64_t count);
+  static IoTransfer OfBuffer(std::uint64_t address, std::uint64_t size);
   // Bytes that the supervisor has read for sendfile. Sending a part is enough.
-  static Transfer OfBytes(std::string bytes);
+  static IoTransfer OfBytes(std::string bytes);
 
   // Returns up to `n` bytes from position `from` on; fewer at a bad address.
   std::string Gather(const Thread& thread, std::uint64_t from,
@@ -49,9 +49,9 @@ struct Transfer {
   std::uint64_t size = 0;
   std::optional<std::uint64_t> offset{};  // in the file, for pread and the like
   int flags = 0;                          // MSG_PEEK and the like
-  std::uint64_t peer = 0;                 // the address of a sockaddr; 0: none
+  std::uint64_t peer_address = 0;         // the address of a sockaddr; 0: none
   std::uint64_t peer_size_address = 0;    // for receiving
-  std::uint64_t message = 0;              // the address of the msghdr
+  std::uint64_t msghdr_address = 0;       // the address of the msghdr
 };
 
 // The bytes of a struct of the kernel's interface.

@@ -76,13 +76,13 @@ Descriptor FindDescriptor(const Kernel& kernel, const FileKey& key,
 }  // namespace
 
 OpenFile::OpenFile(const Thread& thread, int number)
-    : copy(CopyDescriptor(thread.process.pidfd, number)) {
-  if (!valid() || ::fstat(copy.get(), &status) != 0) return;
-  simulated = thread.kernel.files().Find(status);
+    : descriptor_copy(CopyDescriptor(thread.process.pidfd, number)) {
+  if (!valid() || ::fstat(descriptor_copy.get(), &status) != 0) return;
+  virtual_file = thread.kernel.virtual_files().Find(status);
 }
 
 bool OpenFile::IsBlocking() const {
-  return (::fcntl(copy.get(), F_GETFL) & O_NONBLOCK) == 0;
+  return (::fcntl(descriptor_copy.get(), F_GETFL) & O_NONBLOCK) == 0;
 }
 
 Outcome OpenFile::Wait(Thread& thread, short events, int flags) {
@@ -93,23 +93,23 @@ Outcome OpenFile::Wait(Thread& thread, short events, int flags) {
   // SO_RCVTIMEO and SO_SNDTIMEO are kept in the real socket.
   timeval limit{};
   socklen_t size = sizeof limit;
-  ::getsockopt(copy.get(), SOL_SOCKET,
+  ::getsockopt(descriptor_copy.get(), SOL_SOCKET,
                events == POLLIN ? SO_RCVTIMEO : SO_SNDTIMEO, &limit, &size);
   const Nanos timeout = ToNanos(limit);
   if (timeout > 0) thread.SetTimeout(timeout);
-  if (thread.Expired()) return done > 0 ? done : -EAGAIN;
+  if (thread.DeadlineExpired()) return done > 0 ? done : -EAGAIN;
   if (thread.HasSignal()) {
     return done > 0 ? done : thread.Interrupt(/*restarts=*/timeout == 0);
   }
-  thread.awaited.push_back({std::move(copy), events});
+  thread.awaited_descriptors.push_back({std::move(descriptor_copy), events});
   return Outcome::Block();
 }
 
-Outcome VirtualFile::Read(Thread&, OpenFile&, const Transfer&) {
+Outcome VirtualFile::Read(Thread&, OpenFile&, const IoTransfer&) {
   return -EINVAL;
 }
 
-Outcome VirtualFile::Write(Thread&, OpenFile&, const Transfer&) {
+Outcome VirtualFile::Write(Thread&, OpenFile&, const IoTransfer&) {
   return -EINVAL;
 }
 
@@ -117,12 +117,14 @@ void VirtualFile::MakeReadable() {
   ::send(supervisor_end_.get(), "r", 1, kNoWaitNoSignal);
 }
 
-void VirtualFile::MakeUnreadable(const OpenFile& file) { Drain(file.copy); }
+void VirtualFile::MakeUnreadable(const OpenFile& file) {
+  Drain(file.descriptor_copy);
+}
 
 void VirtualFile::MakeUnwritable(const OpenFile& file) {
   if (!std::exchange(writable_, false)) return;
   const std::array<char, kSendBufferFillBytes> plug{};
-  ::send(file.copy.get(), plug.data(), plug.size(), kNoWaitNoSignal);
+  ::send(file.descriptor_copy.get(), plug.data(), plug.size(), kNoWaitNoSignal);
 }
 
 void VirtualFile::MakeWritable() {
@@ -141,14 +143,16 @@ std::int64_t VirtualFiles::Open(Thread& thread,
       thread.tracee.RunOtherSyscall(SYS_socket, {AF_UNIX, type});
   if (number < 0) return number;
   const OpenFile opened(thread, int(number));
-  Descriptor end = thread.kernel.sandbox().ConnectToSupervisor(opened.copy);
+  Descriptor end =
+      thread.kernel.sandbox().ConnectToSupervisor(opened.descriptor_copy);
   if (!end.valid()) {
     thread.tracee.InjectSyscall(kSyscallInstruction, SYS_close,
                                 {std::uint64_t(number)});
-    return thread.Unsupported("more sockets than `ulimit -n` allows", ENFILE)
+    return thread
+        .FailAsUnsupported("more sockets than `ulimit -n` allows", ENFILE)
         .result;
   }
-  SetSendBuffer(opened.copy, 1);
+  SetSendBuffer(opened.descriptor_copy, 1);
   SetSendBuffer(end, kDeliveryBufferBytes);
   file->original_descriptor_ = int(number);
   Add(opened.status, std::move(end), std::move(file));
@@ -165,13 +169,13 @@ void VirtualFiles::AddPipe(Descriptor reader,
 void VirtualFiles::Add(const struct stat& status, Descriptor end,
                        std::unique_ptr<VirtualFile> file) {
   epoll_event event{};
-  event.data.u64 = ++serial_;
+  event.data.u64 = ++last_serial_;
   ::epoll_ctl(hang_up_epoll_.get(), EPOLL_CTL_ADD, end.get(), &event);
   file->supervisor_end_ = std::move(end);
   file->key_ = KeyOf(status);
-  file->serial_ = serial_;
+  file->serial_ = last_serial_;
   by_key_[file->key_] = file.get();
-  files_[serial_] = std::move(file);
+  files_[last_serial_] = std::move(file);
 }
 
 VirtualFile* VirtualFiles::Find(const struct stat& status) const {
@@ -189,7 +193,7 @@ void VirtualFiles::HangUp(const Kernel& kernel, VirtualFile& file, bool error) {
   event.data.u64 = file.serial_;
   if (::epoll_ctl(still_open_epoll_.get(), EPOLL_CTL_ADD, socket.get(),
                   &event) == 0) {
-    hung_up_.insert(file.serial_);
+    hung_up_serials_.insert(file.serial_);
   }
   // A Unix socket gets an error if its peer is closed with unread bytes.
   error ? void(::send(socket.get(), "e", 1, kNoWaitNoSignal))
@@ -202,16 +206,16 @@ void VirtualFiles::HangUp(const Kernel& kernel, VirtualFile& file, bool error) {
 
 void VirtualFiles::RemoveClosed() {
   std::map<std::uint64_t, bool> unread;  // by serial number
-  if (!hung_up_.empty()) {
-    std::vector<epoll_event> open(hung_up_.size());
+  if (!hung_up_serials_.empty()) {
+    std::vector<epoll_event> open(hung_up_serials_.size());
     const int n =
         ::epoll_wait(still_open_epoll_.get(), open.data(), int(open.size()), 0);
     WR_CHECK(n >= 0);
     open.resize(std::size_t(n));
-    for (const std::uint64_t serial : hung_up_) unread[serial] = false;
+    for (const std::uint64_t serial : hung_up_serials_) unread[serial] = false;
     for (const epoll_event& one : open)
       unread.erase(std::uint64_t{one.data.u64});
-    for (const auto& closed : unread) hung_up_.erase(closed.first);
+    for (const auto& closed : unread) hung_up_serials_.erase(closed.first);
   }
   epoll_event event{};
   while (::epoll_wait(hang_up_epoll_.get(), &event, 1, 0) == 1) {

@@ -29,20 +29,20 @@ class VirtualFile;
 struct OpenFile {
   OpenFile(const Thread& thread, int number);
 
-  bool valid() const { return copy.valid(); }
+  bool valid() const { return descriptor_copy.valid(); }
   bool IsBlocking() const;
   template <typename T>
   T* As() const {
-    return dynamic_cast<T*>(simulated);
+    return dynamic_cast<T*>(virtual_file);
   }
   // For a syscall that would block: returns EAGAIN, EINTR or the bytes
   // transferred so far, or blocks until `events`. `flags` may have
   // MSG_DONTWAIT.
   Outcome Wait(Thread& thread, short events, int flags = 0);
 
-  Descriptor copy;
+  Descriptor descriptor_copy;
   struct stat status{};
-  VirtualFile* simulated = nullptr;  // null for a file of the real kernel
+  VirtualFile* virtual_file = nullptr;  // null for a file of the real kernel
 };
 
 class VirtualFile {
@@ -50,13 +50,13 @@ class VirtualFile {
   virtual ~VirtualFile() = default;
 
   // By default they fail with EINVAL.
-  virtual Outcome Read(Thread& thread, OpenFile& file, const Transfer& into);
-  virtual Outcome Write(Thread& thread, OpenFile& file, const Transfer& from);
+  virtual Outcome Read(Thread& thread, OpenFile& file, const IoTransfer& into);
+  virtual Outcome Write(Thread& thread, OpenFile& file, const IoTransfer& from);
   // The last descriptor is closed. `unread`: bytes were waiting in it.
   virtual void OnClosed(bool /*unread*/) {}
   virtual void OnSignal(const Process&) {}
   // True if what is written here goes to the node's log.
-  virtual bool IsOutput() const { return false; }
+  virtual bool IsLogOutput() const { return false; }
 
   // Identifies the guest's real descriptor.
   const FileKey& key() const { return key_; }
@@ -120,12 +120,12 @@ class VirtualFiles {
   Descriptor hang_up_epoll_;  // an epoll instance with all our ends
   // The files without our end, and an epoll instance with their guests'
   // sockets. Such a socket is ready until it is closed, and then disappears.
-  std::set<std::uint64_t> hung_up_;
+  std::set<std::uint64_t> hung_up_serials_;
   Descriptor still_open_epoll_;
   // By serial number.
   std::map<std::uint64_t, std::unique_ptr<VirtualFile>> files_;
   std::map<FileKey, VirtualFile*> by_key_;
-  std::uint64_t serial_ = 0;
+  std::uint64_t last_serial_ = 0;
 };
 
 }  // namespace wringer::sim::guest

@@ -32,7 +32,7 @@ const Handler* OwnerOf(
 template <typename Bindings>
 bool InUse(const Bindings& bound, Endpoint wanted) {
   return std::any_of(bound.begin(), bound.end(), [&](const auto& binding) {
-    return Overlap(binding.first, wanted);
+    return EndpointsOverlap(binding.first, wanted);
   });
 }
 
@@ -49,8 +49,8 @@ NetworkStack::NetworkStack(SimNetwork* network, NodeRuntime* runtime)
     : runtime_(runtime),
       address_(AddressOf(runtime->id())),
       bus_(network, runtime),
-      last_id_(std::uint64_t{runtime->id().value()} << 48 |
-               std::uint64_t{runtime->incarnation().value()} << 32),
+      last_connection_id_(std::uint64_t{runtime->id().value()} << 48 |
+                          std::uint64_t{runtime->incarnation().value()} << 32),
       loopback_alarm_(runtime, [this] { DeliverLoopback(); }) {
   bus_.SetReceiver(this);
 }
@@ -59,7 +59,7 @@ Address NetworkStack::SourceAddressFor(Address to) const {
   return to == kAnyAddress || IsLoopback(to) ? kLoopbackAddress : address();
 }
 
-std::uint16_t NetworkStack::NextPort() {
+std::uint16_t NetworkStack::NextEphemeralPort() {
   do {
     const bool inside =
         last_port_ >= kFirstEphemeralPort && last_port_ < kLastEphemeralPort;
@@ -69,13 +69,12 @@ std::uint16_t NetworkStack::NextPort() {
   return last_port_;
 }
 
-std::shared_ptr<TcpConnection> NetworkStack::Add(std::uint64_t id,
-                                                 Endpoint local,
-                                                 Endpoint remote,
-                                                 TcpConnection::State state) {
+std::shared_ptr<TcpConnection> NetworkStack::AddConnection(
+    std::uint64_t id, Endpoint local, Endpoint remote,
+    TcpConnection::State state) {
   auto added = std::make_shared<TcpConnection>(this, id, local, remote, state);
   connections_[id] = added;
-  added->Begin();
+  added->BeginHandshake();
   return added;
 }
 
@@ -84,9 +83,10 @@ std::shared_ptr<TcpConnection> NetworkStack::Connect(Endpoint remote,
   if (remote.address == kAnyAddress) remote.address = kLoopbackAddress;
   if (local.address == kAnyAddress)
     local.address = SourceAddressFor(remote.address);
-  if (local.port == 0) local.port = NextPort();
-  last_id_ += 2;
-  return Add(last_id_, local, remote, TcpConnection::State::kConnecting);
+  if (local.port == 0) local.port = NextEphemeralPort();
+  last_connection_id_ += 2;
+  return AddConnection(last_connection_id_, local, remote,
+                       TcpConnection::State::kConnecting);
 }
 
 bool NetworkStack::IsListening(Endpoint local) const {
@@ -121,8 +121,8 @@ bool NetworkStack::IsReceiving(Endpoint local) const {
   return InUse(receivers_, local);
 }
 
-bool NetworkStack::Receive(Endpoint local, DatagramReceiver receiver,
-                           std::uint64_t owner) {
+bool NetworkStack::StartReceiving(Endpoint local, DatagramReceiver receiver,
+                                  std::uint64_t owner) {
   if (owner == 0 && IsReceiving(local)) return false;
   receivers_[local][owner] = std::move(receiver);
   return true;
@@ -139,27 +139,28 @@ void NetworkStack::SetRefusalHandler(std::uint64_t owner,
 }
 
 void NetworkStack::ReleasePorts() {
-  time_wait_.clear();
-  for (const auto& [id, connection] : connections_) released_.insert(id);
+  time_wait_ends_.clear();
+  for (const auto& [id, connection] : connections_)
+    port_released_connections_.insert(id);
 }
 
 void NetworkStack::EnterTimeWait(std::uint64_t id,
                                  const TcpConnection& connection) {
-  if (released_.contains(id)) return;
-  time_wait_[{connection.local(), connection.reuses_address()}] =
+  if (port_released_connections_.contains(id)) return;
+  time_wait_ends_[{connection.local(), connection.reuses_address()}] =
       runtime_->Monotonic() + kTimeWait;
 }
 
 bool NetworkStack::IsHeldByConnection(Endpoint local, bool reuses) const {
   const auto holds = [&](Endpoint other, bool other_reuses) {
-    return Overlap(other, local) && !(reuses && other_reuses);
+    return EndpointsOverlap(other, local) && !(reuses && other_reuses);
   };
   for (const auto& [id, connection] : connections_) {
-    if (!released_.contains(id) &&
+    if (!port_released_connections_.contains(id) &&
         holds(connection->local(), connection->reuses_address()))
       return true;
   }
-  for (const auto& [key, end] : time_wait_) {
+  for (const auto& [key, end] : time_wait_ends_) {
     if (holds(key.first, key.second) && runtime_->Monotonic() < end)
       return true;
   }
@@ -172,7 +173,7 @@ void NetworkStack::SendDatagram(Endpoint from, Endpoint to, Slice data,
   Send({.kind = Packet::Kind::kDatagram,
         .from = from,
         .to = to,
-        .connection = owner,
+        .connection_id = owner,
         .data = data});
 }
 
@@ -223,7 +224,7 @@ void NetworkStack::OnMessage(NodeId from, Slice bytes) {
 }
 
 void NetworkStack::OnDnsQuery(const Packet& query) {
-  const std::vector<HostRecord> hosts = hosts_();
+  const std::vector<HostRecord> hosts = dns_records_callback_();
   for (const Address address : QueriedAddresses(query.data, hosts))
     resolved_addresses_.insert(address);
   // A counter would repeat itself with a fixed pattern of queries.
@@ -236,7 +237,8 @@ void NetworkStack::OnPacket(Slice bytes) {
   using Kind = Packet::Kind;
   const std::optional<Packet> packet = DecodePacket(bytes);
   if (!packet) return;
-  if (packet->kind == Kind::kDatagram && packet->to == kNameServer && hosts_)
+  if (packet->kind == Kind::kDatagram && packet->to == kNameServer &&
+      dns_records_callback_)
     return OnDnsQuery(*packet);
   const bool is_ours = IsLocal(packet->to.address);
   if (packet->kind == Kind::kDatagram) {
@@ -244,30 +246,30 @@ void NetworkStack::OnPacket(Slice bytes) {
     const DatagramReceiver* receiver =
         is_ours ? OwnerOf(receivers_, packet->to, packet->from) : nullptr;
     if (receiver != nullptr) return (*receiver)(packet->from, packet->data);
-    if (packet->connection == 0) return;
+    if (packet->connection_id == 0) return;
     return Send({.kind = Kind::kUnreachable,
                  .from = packet->to,
                  .to = packet->from,
-                 .connection = packet->connection});
+                 .connection_id = packet->connection_id});
   }
   if (packet->kind == Kind::kUnreachable) {
-    const auto handler = refusal_handlers_.find(packet->connection);
+    const auto handler = refusal_handlers_.find(packet->connection_id);
     if (handler != refusal_handlers_.end()) handler->second(packet->from);
     return;
   }
-  const auto known = connections_.find(packet->connection);
+  const auto known = connections_.find(packet->connection_id);
   if (known != connections_.end()) {
     const std::shared_ptr<TcpConnection> connection = known->second;
     connection->OnPacket(*packet);
   } else if (packet->kind == Kind::kSyn && is_ours &&
              OwnerOf(acceptors_, packet->to, packet->from) != nullptr) {
-    Add(packet->connection, packet->to, packet->from,
-        TcpConnection::State::kAccepting);
+    AddConnection(packet->connection_id, packet->to, packet->from,
+                  TcpConnection::State::kAccepting);
   } else if (packet->kind != Kind::kReset) {
     Send({.kind = Kind::kReset,
           .from = packet->to,
           .to = packet->from,
-          .connection = packet->connection ^ 1});
+          .connection_id = packet->connection_id ^ 1});
   }
 }
 

@@ -49,7 +49,7 @@ class NetworkStack final : private env::MessageReceiver {
   // The address from which packets to `to` are sent.
   Address SourceAddressFor(Address to) const;
   // An ephemeral port on which nothing listens or receives.
-  std::uint16_t NextPort();
+  std::uint16_t NextEphemeralPort();
 
   // Begins a handshake. An empty part of `local` is chosen here. If no node has
   // the address, the connection times out.
@@ -58,15 +58,15 @@ class NetworkStack final : private env::MessageReceiver {
   // Several listeners or receivers can share an endpoint, as with SO_REUSEPORT.
   // Each passes a different `owner` above 0, and checks for conflicts itself.
   // The sender's endpoint then decides which of them gets a connection or
-  // datagram. With `owner` 0, Listen and Receive return false if the endpoint
-  // is in use.
+  // datagram. With `owner` 0, Listen and StartReceiving return false if the
+  // endpoint is in use.
   bool Listen(Endpoint local, Acceptor acceptor, std::uint64_t owner = 0);
   void StopListening(Endpoint local, std::uint64_t owner = 0);
   bool IsListening(Endpoint local) const;
   // All endpoints that accept connections, in ascending order.
   std::vector<Endpoint> Listeners() const;
-  bool Receive(Endpoint local, DatagramReceiver receiver,
-               std::uint64_t owner = 0);
+  bool StartReceiving(Endpoint local, DatagramReceiver receiver,
+                      std::uint64_t owner = 0);
   void StopReceiving(Endpoint local, std::uint64_t owner = 0);
   bool IsReceiving(Endpoint local) const;
   // True if a connection, or one in TIME_WAIT, keeps a socket from binding to
@@ -88,7 +88,7 @@ class NetworkStack final : private env::MessageReceiver {
   // it has neither looked it up nor received a datagram from it.
   void StartDnsServer(std::function<std::vector<HostRecord>()> hosts,
                       std::function<void(Address)> on_literal_address) {
-    hosts_ = std::move(hosts);
+    dns_records_callback_ = std::move(hosts);
     on_literal_address_ = std::move(on_literal_address);
   }
 
@@ -109,14 +109,14 @@ class NetworkStack final : private env::MessageReceiver {
   void OnPacket(Slice bytes);
   void OnDnsQuery(const Packet& query);
   void Send(const Packet& packet);
-  std::shared_ptr<TcpConnection> Add(std::uint64_t id, Endpoint local,
-                                     Endpoint remote,
-                                     TcpConnection::State state);
+  std::shared_ptr<TcpConnection> AddConnection(std::uint64_t id, Endpoint local,
+                                               Endpoint remote,
+                                               TcpConnection::State state);
   // Returns false if nobody listens any more.
   bool Accept(std::shared_ptr<TcpConnection> connection);
   void RemoveConnection(std::uint64_t id) {
     connections_.erase(id);
-    released_.erase(id);
+    port_released_connections_.erase(id);
   }
   void EnterTimeWait(std::uint64_t id, const TcpConnection& connection);
 
@@ -127,20 +127,21 @@ class NetworkStack final : private env::MessageReceiver {
   Address address_;
   SimBus bus_;
   bool powered_ = true;
-  std::uint64_t last_id_;
+  std::uint64_t last_connection_id_;
   std::uint16_t last_port_ = 0;
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
-  std::set<std::uint64_t> released_;  // see ReleasePorts
+  std::set<std::uint64_t> port_released_connections_;  // see ReleasePorts
   Bindings<Acceptor> acceptors_;
   Bindings<DatagramReceiver> receivers_;
   std::map<std::uint64_t, RefusalHandler> refusal_handlers_;  // by owner
   std::deque<std::string> loopback_;                          // encoded packets
   Alarm loopback_alarm_;
-  std::function<std::vector<HostRecord>()> hosts_;  // see StartDnsServer
+  // See StartDnsServer.
+  std::function<std::vector<HostRecord>()> dns_records_callback_;
   std::function<void(Address)> on_literal_address_;
   std::set<Address> resolved_addresses_;  // from lookups and datagrams
   // When TIME_WAIT ends, by local endpoint and TcpConnection::reuses_address.
-  std::map<std::pair<Endpoint, bool>, Nanos> time_wait_;
+  std::map<std::pair<Endpoint, bool>, Nanos> time_wait_ends_;
 };
 
 }  // namespace wringer::sim::guest

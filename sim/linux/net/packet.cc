@@ -60,9 +60,9 @@ std::string Encode(const Packet& packet) {
     out.U32(end.address);
     out.Varint(end.port);
   }
-  out.U64(packet.connection);
+  out.U64(packet.connection_id);
   out.Varint(packet.offset);
-  out.Varint(packet.acknowledged);
+  out.Varint(packet.ack_offset);
   out.Varint(packet.window_end);
   out.Bool(packet.fin);
   out.Bytes(packet.data);
@@ -80,9 +80,9 @@ std::optional<Packet> DecodePacket(Slice bytes) {
     end->address = in.U32();
     end->port = static_cast<std::uint16_t>(in.Varint());
   }
-  packet.connection = in.U64();
+  packet.connection_id = in.U64();
   packet.offset = in.Varint();
-  packet.acknowledged = in.Varint();
+  packet.ack_offset = in.Varint();
   packet.window_end = in.Varint();
   packet.fin = in.Bool();
   packet.data = in.Bytes();

@@ -36,7 +36,7 @@ struct Endpoint {
 };
 
 // True if sockets that are bound to `a` and `b` compete for packets.
-inline bool Overlap(Endpoint a, Endpoint b) {
+inline bool EndpointsOverlap(Endpoint a, Endpoint b) {
   return a.port == b.port &&
          (a.address == b.address || a.address == kAnyAddress ||
           b.address == kAnyAddress);
@@ -62,11 +62,11 @@ struct Packet {
   // in their lowest bit. No id is used twice, so a late packet cannot reach a
   // later connection between the same ports. In a datagram and in its
   // kUnreachable, it is the `owner` of NetworkStack::SendDatagram.
-  std::uint64_t connection = 0;
+  std::uint64_t connection_id = 0;
   // Positions in a stream count from 0. A FIN takes one position.
   std::uint64_t offset = 0;
-  std::uint64_t acknowledged = 0;  // the sender has received all before this
-  std::uint64_t window_end = 0;    // and has room for all before this
+  std::uint64_t ack_offset = 0;  // the sender has received all before this
+  std::uint64_t window_end = 0;  // and has room for all before this
   bool fin = false;
   Slice data{};
 };

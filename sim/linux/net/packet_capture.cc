@@ -76,7 +76,7 @@ PacketCapture::PacketCapture(const World* world) : world_(*world) {
   constexpr std::uint32_t kMaxBytes = 65535, kRawIp = 101;
   for (const std::uint32_t word :
        {kWithNanoseconds, kVersion, 0u, 0u, kMaxBytes, kRawIp}) {
-    AppendBigEndian(&file_, word, 4);
+    AppendBigEndian(&pcap_bytes_, word, 4);
   }
 }
 
@@ -110,7 +110,7 @@ void PacketCapture::AddTcp(const Packet& packet) {
   using Kind = Packet::Kind;
   const bool is_syn = packet.kind == Kind::kSyn || packet.kind == Kind::kSynAck;
   const std::uint64_t length = packet.data.size() + packet.fin;
-  std::uint64_t& sent_until = sent_until_[packet.connection];
+  std::uint64_t& sent_until = next_sequence_numbers_[packet.connection_id];
   std::uint64_t position = length > 0 ? packet.offset : sent_until;
   sent_until = std::max(sent_until, position + length);
   // A SYN comes before the stream, and a keep-alive repeats its last position.
@@ -119,13 +119,13 @@ void PacketCapture::AddTcp(const Packet& packet) {
   // Different initial sequence numbers show that a port was used again.
   const auto start = [](std::uint64_t end) { return Mix64(end); };
   const std::uint64_t window =
-      packet.window_end - std::min(packet.window_end, packet.acknowledged);
+      packet.window_end - std::min(packet.window_end, packet.ack_offset);
   std::string header = EncodePorts(packet);
-  AppendBigEndian(&header, start(packet.connection) + position, 4);
+  AppendBigEndian(&header, start(packet.connection_id) + position, 4);
   AppendBigEndian(&header,
                   packet.kind == Kind::kSyn
                       ? 0
-                      : start(packet.connection ^ 1) + packet.acknowledged,
+                      : start(packet.connection_id ^ 1) + packet.ack_offset,
                   4);
   AppendBigEndian(&header, (is_syn ? 0x6000 : 0x5000) | FlagsOf(packet), 2);
   AppendBigEndian(
@@ -158,11 +158,11 @@ void PacketCapture::AddIp(const Packet& packet, std::uint8_t protocol,
   ip += addresses;
   SetChecksum(ip, 10, &ip);
   const Nanos at = kWallEpoch + world_.now();
-  AppendBigEndian(&file_, std::uint64_t(at / kSecond), 4);
-  AppendBigEndian(&file_, std::uint64_t(at % kSecond), 4);
-  AppendBigEndian(&file_, ip.size() + length, 4);  // captured
-  AppendBigEndian(&file_, ip.size() + length, 4);  // original
-  absl::StrAppend(&file_, ip, header, packet.data);
+  AppendBigEndian(&pcap_bytes_, std::uint64_t(at / kSecond), 4);
+  AppendBigEndian(&pcap_bytes_, std::uint64_t(at % kSecond), 4);
+  AppendBigEndian(&pcap_bytes_, ip.size() + length, 4);  // captured
+  AppendBigEndian(&pcap_bytes_, ip.size() + length, 4);  // original
+  absl::StrAppend(&pcap_bytes_, ip, header, packet.data);
 }
 
 }  // namespace wringer::sim::guest

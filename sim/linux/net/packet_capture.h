@@ -24,7 +24,7 @@ class PacketCapture final : public MessageWatcher {
 
   void OnSent(const MessageSent& sent) override;
   // The contents of the file.
-  const std::string& bytes() const { return file_; }
+  const std::string& bytes() const { return pcap_bytes_; }
 
  private:
   void AddTcp(const Packet& packet);
@@ -33,10 +33,10 @@ class PacketCapture final : public MessageWatcher {
              std::size_t checksum_at);
 
   const World& world_;
-  std::string file_;
-  // The end of all that was sent, by Packet::connection. A segment without data
-  // has this sequence number.
-  std::map<std::uint64_t, std::uint64_t> sent_until_;
+  std::string pcap_bytes_;
+  // The end of all that was sent, by Packet::connection_id. A segment without
+  // data has this sequence number.
+  std::map<std::uint64_t, std::uint64_t> next_sequence_numbers_;
 };
 
 }  // namespace wringer::sim::guest

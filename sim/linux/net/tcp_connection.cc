@@ -28,7 +28,7 @@ TcpConnection::TcpConnection(NetworkStack* stack, std::uint64_t id,
       state_(state),
       alarm_(stack->runtime(), [this] { OnAlarm(); }) {}
 
-void TcpConnection::Begin() {
+void TcpConnection::BeginHandshake() {
   waiting_since_ = stack_->runtime()->Monotonic();
   SendControl(state_ == State::kConnecting ? Packet::Kind::kSyn
                                            : Packet::Kind::kSynAck);
@@ -37,37 +37,38 @@ void TcpConnection::Begin() {
 
 void TcpConnection::set_timeouts(const TcpTimeouts& timeouts) {
   timeouts_ = timeouts;
-  if (state_ == State::kOpen && acknowledged_ == queued_end()) SetAlarm();
+  if (state_ == State::kOpen && acknowledged_offset_ == queued_end())
+    SetAlarm();
 }
 
 // ---------------------------------------------------------------- the owner
 
 std::size_t TcpConnection::send_space() const {
   if (state_ != State::kOpen || fin_queued_) return 0;
-  return kBufferBytes - unacknowledged_.size();
+  return kBufferBytes - send_buffer_.size();
 }
 
 void TcpConnection::Send(Slice bytes) {
   WR_CHECK(bytes.size() <= send_space());
   if (bytes.empty()) return;
-  const bool was_idle = acknowledged_ == queued_end();
-  unacknowledged_.append(bytes.data(), bytes.size());
-  sent_bytes_ += bytes.size();
+  const bool was_idle = acknowledged_offset_ == queued_end();
+  send_buffer_.append(bytes.data(), bytes.size());
+  total_queued_bytes_ += bytes.size();
   Transmit();
   if (was_idle) RestartAlarm();
 }
 
 void TcpConnection::CloseSend() {
   if (state_ != State::kOpen || fin_queued_) return;
-  const bool was_idle = acknowledged_ == queued_end();
+  const bool was_idle = acknowledged_offset_ == queued_end();
   fin_queued_ = true;
-  closed_first_ = !fin_received_;
+  is_active_closer_ = !fin_received_;
   Transmit();
   if (was_idle) RestartAlarm();
 }
 
 void TcpConnection::Consume(std::size_t n) {
-  received_.erase(0, n);
+  receive_buffer_.erase(0, n);
   const bool much_more =
       window_end() >= announced_window_end_ + kBufferBytes / 2;
   if (state_ == State::kOpen && much_more) SendControl(Packet::Kind::kSegment);
@@ -75,10 +76,10 @@ void TcpConnection::Consume(std::size_t n) {
 
 void TcpConnection::Close() {
   on_change_ = nullptr;
-  closed_ = true;
+  closed_by_owner_ = true;
   if (state_ != State::kOpen) return End(error_);
-  if (!received_.empty()) return Abort();
-  if (fin_queued_ && acknowledged_ == queued_end()) SetAlarm();
+  if (!receive_buffer_.empty()) return Abort();
+  if (fin_queued_ && acknowledged_offset_ == queued_end()) SetAlarm();
   CloseSend();
 }
 
@@ -93,8 +94,8 @@ void TcpConnection::Abort() {
 void TcpConnection::SendPacket(Packet packet) {
   packet.from = local_;
   packet.to = remote_;
-  packet.connection = id_ ^ 1;
-  packet.acknowledged = next_expected_;
+  packet.connection_id = id_ ^ 1;
+  packet.ack_offset = next_expected_offset_;
   packet.window_end = announced_window_end_ = window_end();
   stack_->Send(packet);
 }
@@ -105,19 +106,20 @@ void TcpConnection::SendControl(Packet::Kind kind) {
 
 std::uint64_t TcpConnection::SendSegment(std::uint64_t from, std::uint64_t to) {
   to = std::min(to, from + kSegmentBytes);
-  const std::uint64_t buffer_begin = sent_bytes_ - unacknowledged_.size();
+  const std::uint64_t buffer_begin = total_queued_bytes_ - send_buffer_.size();
   SendPacket(
       {.offset = from,
-       .fin = to > sent_bytes_,
-       .data = Slice(unacknowledged_).substr(from - buffer_begin, to - from)});
+       .fin = to > total_queued_bytes_,
+       .data = Slice(send_buffer_).substr(from - buffer_begin, to - from)});
   return to;
 }
 
 void TcpConnection::Transmit() {
   // A FIN needs no room in the window.
   const std::uint64_t end =
-      peer_window_end_ >= sent_bytes_ ? queued_end() : peer_window_end_;
-  while (transmitted_ < end) transmitted_ = SendSegment(transmitted_, end);
+      peer_window_end_ >= total_queued_bytes_ ? queued_end() : peer_window_end_;
+  while (transmitted_offset_ < end)
+    transmitted_offset_ = SendSegment(transmitted_offset_, end);
 }
 
 // ---------------------------------------------------------------- receiving
@@ -142,15 +144,16 @@ void TcpConnection::OnPacket(const Packet& packet) {
     if (accepted && !stack_->Accept(shared_from_this())) return Abort();
   }
   const bool has_data = !packet.data.empty() || packet.fin;
-  if (closed_ && packet.offset + packet.data.size() > next_expected_)
+  if (closed_by_owner_ &&
+      packet.offset + packet.data.size() > next_expected_offset_)
     return Abort();
   if (has_data) OnData(packet);
   OnAcknowledged(packet);
   if (has_data || packet.kind != Kind::kSegment) SendControl(Kind::kSegment);
-  if (fin_received_ && fin_queued_ && acknowledged_ == queued_end()) {
+  if (fin_received_ && fin_queued_ && acknowledged_offset_ == queued_end()) {
     return End(TcpError::kNone);
   }
-  Notify();
+  NotifyOwner();
 }
 
 void TcpConnection::OnData(const Packet& packet) {
@@ -159,25 +162,26 @@ void TcpConnection::OnData(const Packet& packet) {
     slot = {std::string(packet.data), packet.fin};
   }
   while (!out_of_order_.empty() &&
-         out_of_order_.begin()->first <= next_expected_) {
+         out_of_order_.begin()->first <= next_expected_offset_) {
     const auto node = out_of_order_.extract(out_of_order_.begin());
     const OutOfOrderSegment& segment = node.mapped();
-    const std::uint64_t known = next_expected_ - node.key();
+    const std::uint64_t known = next_expected_offset_ - node.key();
     if (known > segment.data.size()) continue;
-    received_.append(segment.data, known);
-    next_expected_ += segment.data.size() - known + segment.fin;
+    receive_buffer_.append(segment.data, known);
+    next_expected_offset_ += segment.data.size() - known + segment.fin;
     fin_received_ |= segment.fin;
   }
 }
 
 void TcpConnection::OnAcknowledged(const Packet& packet) {
-  const bool nothing_in_flight = acknowledged_ == transmitted_;
-  const bool progress = packet.acknowledged > acknowledged_;
+  const bool nothing_in_flight = acknowledged_offset_ == transmitted_offset_;
+  const bool progress = packet.ack_offset > acknowledged_offset_;
   peer_window_end_ = std::max(peer_window_end_, packet.window_end);
   if (progress) {
-    unacknowledged_.erase(0, packet.acknowledged - acknowledged_);
-    acknowledged_ = packet.acknowledged;
-    if (acknowledged_ < recovery_end_) SendSegment(acknowledged_, transmitted_);
+    send_buffer_.erase(0, packet.ack_offset - acknowledged_offset_);
+    acknowledged_offset_ = packet.ack_offset;
+    if (acknowledged_offset_ < recovery_end_)
+      SendSegment(acknowledged_offset_, transmitted_offset_);
   }
   Transmit();
   if (progress || nothing_in_flight) RestartAlarm();
@@ -193,11 +197,11 @@ void TcpConnection::RestartAlarm() {
 
 void TcpConnection::SetAlarm() {
   if (state_ != State::kOpen) return alarm_.SetAfter(kSynTimeout << retries_);
-  if (acknowledged_ < queued_end()) {
+  if (acknowledged_offset_ < queued_end()) {
     const Nanos first = kMinRetransmitTimeout + round_trip_;
     return alarm_.SetAfter(std::min(first << retries_, kMaxRetransmitTimeout));
   }
-  if (closed_) return alarm_.SetAfter(kFinTimeout);
+  if (closed_by_owner_) return alarm_.SetAfter(kFinTimeout);
   if (!timeouts_.keepalive) return alarm_.Cancel();
   alarm_.SetAfter(retries_ == 0 ? timeouts_.keepalive_idle
                                 : timeouts_.keepalive_interval);
@@ -205,21 +209,21 @@ void TcpConnection::SetAlarm() {
 
 bool TcpConnection::HasTimedOut() const {
   if (state_ != State::kOpen) return retries_ == kSynRetries;
-  if (acknowledged_ == queued_end()) {
-    return closed_ || retries_ >= timeouts_.keepalive_probes;
+  if (acknowledged_offset_ == queued_end()) {
+    return closed_by_owner_ || retries_ >= timeouts_.keepalive_probes;
   }
   const Nanos waited = stack_->runtime()->Monotonic() - waiting_since_;
   return retries_ >= kDataRetries ||
-         (timeouts_.unacknowledged > 0 && waited >= timeouts_.unacknowledged);
+         (timeouts_.user_timeout > 0 && waited >= timeouts_.user_timeout);
 }
 
 void TcpConnection::OnAlarm() {
   if (HasTimedOut()) return End(TcpError::kTimedOut);
   ++retries_;
-  if (state_ != State::kOpen) return Begin();
-  if (acknowledged_ < transmitted_) {
-    recovery_end_ = transmitted_;
-    SendSegment(acknowledged_, transmitted_);
+  if (state_ != State::kOpen) return BeginHandshake();
+  if (acknowledged_offset_ < transmitted_offset_) {
+    recovery_end_ = transmitted_offset_;
+    SendSegment(acknowledged_offset_, transmitted_offset_);
   } else {
     SendControl(Packet::Kind::kProbe);
   }
@@ -231,15 +235,15 @@ void TcpConnection::End(TcpError error) {
   const std::shared_ptr<TcpConnection> keep = shared_from_this();
   state_ = State::kEnded;
   error_ = error;
-  unacknowledged_ = {};
+  send_buffer_ = {};
   alarm_.Cancel();
-  if (error == TcpError::kNone && closed_first_)
+  if (error == TcpError::kNone && is_active_closer_)
     stack_->EnterTimeWait(id_, *this);
   stack_->RemoveConnection(id_);
-  Notify();
+  NotifyOwner();
 }
 
-void TcpConnection::Notify() {
+void TcpConnection::NotifyOwner() {
   if (const std::function<void()> on_change = on_change_) on_change();
 }
 

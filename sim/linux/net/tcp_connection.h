@@ -30,7 +30,7 @@ struct TcpTimeouts {
   Nanos keepalive_idle = 7200 * kSecond;
   Nanos keepalive_interval = 75 * kSecond;
   int keepalive_probes = 9;
-  Nanos unacknowledged = 0;  // TCP_USER_TIMEOUT; 0: 15 retransmissions
+  Nanos user_timeout = 0;  // TCP_USER_TIMEOUT; 0: 15 retransmissions
 };
 
 class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
@@ -60,7 +60,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   // For TCP_INFO and SIOCOUTQ.
   Nanos round_trip() const { return round_trip_; }
   int retries() const { return retries_; }
-  std::size_t unacknowledged_bytes() const { return unacknowledged_.size(); }
+  std::size_t unacknowledged_bytes() const { return send_buffer_.size(); }
 
   // The free space in the send buffer; 0 unless the connection is open for
   // sending.
@@ -71,7 +71,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   // Sends a FIN after the bytes.
   void CloseSend();
 
-  Slice received() const { return received_; }
+  Slice received() const { return receive_buffer_; }
   // True if nothing follows received(), because the peer has sent a FIN.
   bool receive_closed() const { return fin_received_; }
   void Consume(std::size_t n);
@@ -85,7 +85,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
  private:
   friend class NetworkStack;
 
-  void Begin();
+  void BeginHandshake();
   void OnPacket(const Packet& packet);
   void OnAcknowledged(const Packet& packet);
   void OnData(const Packet& packet);
@@ -100,13 +100,13 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   void SetAlarm();
   bool HasTimedOut() const;
   void End(TcpError error);
-  void Notify();
+  void NotifyOwner();
   // The position after all that the owner has given us to send.
   std::uint64_t queued_end() const {
-    return sent_bytes_ + (fin_queued_ ? 1 : 0);
+    return total_queued_bytes_ + (fin_queued_ ? 1 : 0);
   }
   std::uint64_t window_end() const {
-    return next_expected_ - received_.size() + kBufferBytes;
+    return next_expected_offset_ - receive_buffer_.size() + kBufferBytes;
   }
 
   NetworkStack* const stack_;
@@ -115,23 +115,23 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   const Endpoint remote_;
   State state_;
   TcpError error_ = TcpError::kNone;
-  bool closed_ = false;
-  bool closed_first_ = false;  // our FIN came before the peer's
+  bool closed_by_owner_ = false;
+  bool is_active_closer_ = false;  // our FIN came before the peer's
   bool reuses_address_ = true;
   std::function<void()> on_change_;
 
-  std::string unacknowledged_;    // the last bytes before sent_bytes_
-  std::uint64_t sent_bytes_ = 0;  // all that Send has taken
+  std::string send_buffer_;  // the last bytes before total_queued_bytes_
+  std::uint64_t total_queued_bytes_ = 0;  // all that Send has taken
   bool fin_queued_ = false;
-  std::uint64_t acknowledged_ = 0;
-  std::uint64_t transmitted_ = 0;
+  std::uint64_t acknowledged_offset_ = 0;
+  std::uint64_t transmitted_offset_ = 0;
   std::uint64_t peer_window_end_ = 0;
   // After a timeout, each acknowledgement below this position shows the next
   // hole (RFC 6582).
   std::uint64_t recovery_end_ = 0;
 
-  std::string received_;
-  std::uint64_t next_expected_ = 0;
+  std::string receive_buffer_;
+  std::uint64_t next_expected_offset_ = 0;
   std::uint64_t announced_window_end_ = 0;
   bool fin_received_ = false;
   struct OutOfOrderSegment {

@@ -73,7 +73,7 @@ absl::Status TcpStream::Write(Slice bytes, Nanos deadline) {
   return absl::OkStatus();
 }
 
-absl::Status TcpStream::Fill(Nanos deadline) {
+absl::Status TcpStream::FillBuffer(Nanos deadline) {
   WR_RETURN_IF_ERROR(Await(
       [&] {
         return !connection_->received().empty() ||
@@ -88,7 +88,7 @@ absl::Status TcpStream::Fill(Nanos deadline) {
 }
 
 absl::StatusOr<std::string> TcpStream::Read(std::size_t n, Nanos deadline) {
-  while (buffer_.size() < n) WR_RETURN_IF_ERROR(Fill(deadline));
+  while (buffer_.size() < n) WR_RETURN_IF_ERROR(FillBuffer(deadline));
   std::string bytes = buffer_.substr(0, n);
   buffer_.erase(0, n);
   return bytes;
@@ -97,7 +97,7 @@ absl::StatusOr<std::string> TcpStream::Read(std::size_t n, Nanos deadline) {
 absl::StatusOr<std::string> TcpStream::ReadUntil(Slice end, Nanos deadline) {
   std::size_t at = 0;
   while ((at = Slice(buffer_).find(end)) == Slice::npos) {
-    WR_RETURN_IF_ERROR(Fill(deadline));
+    WR_RETURN_IF_ERROR(FillBuffer(deadline));
   }
   std::string bytes = buffer_.substr(0, at);
   buffer_.erase(0, at + end.size());

@@ -56,7 +56,7 @@ class TcpStream {
  private:
   absl::Status Await(absl::FunctionRef<bool()> ready, Nanos deadline);
   // Waits for more bytes, and appends them to buffer_.
-  absl::Status Fill(Nanos deadline);
+  absl::Status FillBuffer(Nanos deadline);
 
   NetworkStack* const stack_;
   std::shared_ptr<TcpConnection> connection_;

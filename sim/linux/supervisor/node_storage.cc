@@ -15,17 +15,18 @@ namespace wringer::sim::guest {
 void SharedDisk::RepeatSetupsIfEmpty(SimDisk* disk) {
   const DurableImage image = disk->VisibleImage();
   if (!image.files().empty() || !image.directories().empty()) return;
-  for (GuestNode* node : nodes_) node->is_set_up = false;
+  for (GuestNode* node : nodes_) node->setup_is_done = false;
 }
 
 absl::StatusOr<std::shared_ptr<DataDirectory>> SharedDisk::MountIn(
     const Sandbox& sandbox, const GuestNode& node) {
   RepeatSetupsIfEmpty(node.disk);
   const Descriptor top = sandbox.Open(kDataMountPoint, O_PATH | O_DIRECTORY);
-  WR_ASSIGN_OR_RETURN(const std::shared_ptr<DataDirectory> data,
-                      DataDirectory::Mount(OwnDescriptorPath(top.get()) + "/.",
-                                           node.disk, node.runtime, &times_));
-  data_ = data;
+  WR_ASSIGN_OR_RETURN(
+      const std::shared_ptr<DataDirectory> data,
+      DataDirectory::Mount(OwnDescriptorPath(top.get()) + "/.", node.disk,
+                           node.runtime, &modification_times_));
+  data_directory_ = data;
   return data;
 }
 
@@ -34,18 +35,19 @@ absl::StatusOr<std::shared_ptr<DataDirectory>> SharedDisk::MountVolumes(
   std::vector<Volume> all;
   for (const GuestNode* user : nodes_)
     std::ranges::copy(user->container->volumes, std::back_inserter(all));
-  std::shared_ptr<DataDirectory> data = data_.lock();
+  std::shared_ptr<DataDirectory> data = data_directory_.lock();
   if (data == nullptr) {
     RepeatSetupsIfEmpty(node.disk);
     WR_RETURN_IF_ERROR(FillVolumes(all, node.disk, use));
     WR_ASSIGN_OR_RETURN(volumes_,
                         SharedTmpfs::Create(MountLabel(node.host_name)));
-    WR_ASSIGN_OR_RETURN(data, DataDirectory::Mount(volumes_->path(), node.disk,
-                                                   node.runtime, &times_));
-    data_ = data;
+    WR_ASSIGN_OR_RETURN(
+        data, DataDirectory::Mount(volumes_->path(), node.disk, node.runtime,
+                                   &modification_times_));
+    data_directory_ = data;
   }
   for (const Volume& volume : node.container->volumes) {
-    absl::StatusOr<Descriptor> mount = volumes_->Mount(volume.on_disk);
+    absl::StatusOr<Descriptor> mount = volumes_->Mount(volume.path_on_disk);
     const bool nested = IsNested(volume, all);
     if (!mount.ok() && nested) {
       return absl::FailedPreconditionError(absl::StrCat(
@@ -62,21 +64,21 @@ absl::StatusOr<std::shared_ptr<DataDirectory>> SharedDisk::MountVolumes(
   return data;
 }
 
-void SharedDisk::Release() {
-  if (data_.expired()) volumes_.reset();
+void SharedDisk::ReleaseIfUnused() {
+  if (data_directory_.expired()) volumes_.reset();
 }
 
 void RootLayer::Restore(Kernel& kernel) {
-  created = kernel.sandbox().root_created();
+  created_at = kernel.sandbox().root_created_at();
   const std::optional<struct stat> root = kernel.sandbox().Stat("/");
   device = root ? root->st_dev : 0;
-  for (const auto& [inode, assigned] : times)
+  for (const auto& [inode, assigned] : file_times_by_inode)
     kernel.explicit_times()[{device, inode}] = assigned;
 }
 
 void RootLayer::Save(Kernel& kernel) {
   for (const auto& [file, assigned] : kernel.explicit_times()) {
-    if (file.first == device) times[file.second] = assigned;
+    if (file.first == device) file_times_by_inode[file.second] = assigned;
   }
 }
 

@@ -20,7 +20,7 @@ namespace wringer::sim::guest {
 class SharedDisk {
  public:
   // `node` must outlive this object.
-  void Add(GuestNode* node) { nodes_.push_back(node); }
+  void AddNode(GuestNode* node) { nodes_.push_back(node); }
 
   // For a node without an image, whose sandbox has an empty kDataMountPoint.
   absl::StatusOr<std::shared_ptr<DataDirectory>> MountIn(const Sandbox& sandbox,
@@ -30,16 +30,16 @@ class SharedDisk {
   absl::StatusOr<std::shared_ptr<DataDirectory>> MountVolumes(
       const GuestNode& node, HostUsage* use, std::vector<Descriptor>* volumes);
   // True if exactly one node has the disk mounted.
-  bool HasOneUser() const { return data_.use_count() == 1; }
+  bool IsMountedByOneNode() const { return data_directory_.use_count() == 1; }
   // Call it after a node has stopped. Frees the memory of an unused mount.
-  void Release();
+  void ReleaseIfUnused();
 
  private:
   void RepeatSetupsIfEmpty(SimDisk* disk);
 
   std::vector<GuestNode*> nodes_;
-  FileTimes times_;
-  std::weak_ptr<DataDirectory> data_;
+  FileTimes modification_times_;
+  std::weak_ptr<DataDirectory> data_directory_;
   std::unique_ptr<SharedTmpfs> volumes_;
 };
 
@@ -50,9 +50,10 @@ struct RootLayer {
   void Save(Kernel& kernel);
 
   std::unique_ptr<SharedTmpfs> storage;
-  std::optional<timespec> created;  // see Sandbox::root_created
-  dev_t device = 0;                 // it changes with each start
-  std::map<std::uint64_t, ExplicitFileTimes> times;  // by inode number
+  std::optional<timespec> created_at;  // see Sandbox::root_created_at
+  dev_t device = 0;                    // it changes with each start
+  // By inode number.
+  std::map<std::uint64_t, ExplicitFileTimes> file_times_by_inode;
 };
 
 // True if the start of the container may create a mount point or its working

@@ -25,7 +25,7 @@ namespace {
 
 constexpr int kCannotExecuteExitCode = 127;
 // Leaves room below 32768, the smallest usual value of kernel.pid_max.
-constexpr int kPidWrap = 16384;
+constexpr int kPidWraparound = 16384;
 
 std::vector<std::string> EnvironmentOf(const GuestNode& node) {
   std::vector<std::string> all = {
@@ -92,7 +92,7 @@ bool HidesGuestDirectory(const std::string& path) {
 // those that depend on its location.
 absl::StatusOr<std::vector<std::string>> DirectoriesToExpose(
     const GuestOptions& options) {
-  const HostView& view = options.view;
+  const HostView& view = options.host_view;
   StringSet in_project;
   StringSet others;
   for (const std::string& folder : options.host_directories) {
@@ -101,9 +101,10 @@ absl::StatusOr<std::vector<std::string>> DirectoriesToExpose(
         std::filesystem::absolute(folder, error).lexically_normal();
     if (path.ends_with('/')) path.pop_back();
     if (!std::filesystem::is_directory(view.RealPath(path + "/"), error)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "the host directory '", view.Location(folder), "' does not exist",
-          kAdvicePrefix, "create it, or correct `folders`. ", kInstallHint));
+      return absl::InvalidArgumentError(
+          absl::StrCat("the host directory '", view.PathForMessages(folder),
+                       "' does not exist", kAdvicePrefix,
+                       "create it, or correct `folders`. ", kInstallHint));
     }
     if (HidesGuestDirectory(path)) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -111,11 +112,14 @@ absl::StatusOr<std::vector<std::string>> DirectoriesToExpose(
           "' would hide a directory of the guests. Move its files to "
           "another one"));
     }
-    if (!view.project.empty() && IsAtOrUnder(path, kProjectDirectory)) {
+    if (!view.project_directory.empty() &&
+        IsAtOrUnder(path, kProjectDirectory)) {
       in_project.insert(path);
-      path = HostView{view.project}.RealPath(path);
-    } else if (!view.project.empty() && IsAtOrUnder(path, view.project)) {
-      in_project.insert(kProjectDirectory + path.substr(view.project.size()));
+      path = HostView{view.project_directory}.RealPath(path);
+    } else if (!view.project_directory.empty() &&
+               IsAtOrUnder(path, view.project_directory)) {
+      in_project.insert(kProjectDirectory +
+                        path.substr(view.project_directory.size()));
     }
     if (!HidesGuestDirectory(path) && !in_project.contains(path))
       others.insert(path);
@@ -148,7 +152,7 @@ struct Machine {
   bool is_known_by_address = false;  // see Guests::ChangeAddress
 };
 
-HostRecord RecordOf(const Machine& machine) {
+HostRecord HostRecordOf(const Machine& machine) {
   HostRecord host{machine.address, machine.node.aliases};
   host.names.insert(host.names.begin(), machine.node.host_name);
   return host;
@@ -170,42 +174,42 @@ class Supervisor final : public Guests {
 
   absl::Status Start(NodeId node) override;
   absl::Status StartIdle(NodeId node) override;
-  bool Up(NodeId node) const override {
+  bool IsUp(NodeId node) const override {
     return MachineOf(node).kernel != nullptr;
   }
   void Kill(NodeId node) override;
   std::vector<OutputLine> EndRun() override;
   void PowerOff(NodeId node, absl::FunctionRef<void(SimDisk&)> crash) override;
   void ResetRoot(NodeId node) override {
-    WR_CHECK(!Up(node));
+    WR_CHECK(!IsUp(node));
     MachineOf(node).root = {};
   }
   std::optional<std::string> ChangeAddress(NodeId node) override;
   void SyncDisk(NodeId node) override;
   void Pause(NodeId node) override { KernelOf(node).set_paused(true); }
   void Resume(NodeId node) override { KernelOf(node).set_paused(false); }
-  bool Paused(NodeId node) const override {
-    return Up(node) && KernelOf(node).paused();
+  bool IsPaused(NodeId node) const override {
+    return IsUp(node) && KernelOf(node).paused();
   }
-  void Release(NodeId node, std::uint64_t ticket) override {
-    if (Up(node)) KernelOf(node).Release(ticket);
+  void ReleaseHeldThread(NodeId node, std::uint64_t ticket) override {
+    if (IsUp(node)) KernelOf(node).ReleaseHeldThread(ticket);
   }
   void Terminate(NodeId node) override;
   std::string KillProcess(NodeId node, absl::FunctionRef<bool(Slice)> matches,
                           std::uint64_t key) override;
   bool IsListening(NodeId node, std::uint16_t port) const override {
-    return Up(node) &&
+    return IsUp(node) &&
            MachineOf(node).network->IsListening({kAnyAddress, port});
   }
   std::size_t ResetConnections(NodeId node) override {
     const auto& network = MachineOf(node).network;
     return network == nullptr ? 0 : network->ResetConnections();
   }
-  NetworkStack* Stack(NodeId node) override {
+  NetworkStack* NetworkStackOf(NodeId node) override {
     return MachineOf(node).network.get();
   }
 
-  absl::StatusOr<CommandId> Run(NodeId node, Slice command) override;
+  absl::StatusOr<CommandId> RunCommand(NodeId node, Slice command) override;
   CommandId MainCommand(NodeId node) const override {
     return MachineOf(node).main_command;
   }
@@ -226,8 +230,8 @@ class Supervisor final : public Guests {
     WriteInput(command, "", /*close=*/true);
   }
 
-  std::vector<Unsupported> unsupported() const override;
-  std::vector<Refusal> refusals(NodeId node) const override {
+  std::vector<UnsupportedFeature> unsupported_features() const override;
+  std::vector<RefusedRequest> refusals(NodeId node) const override {
     return MachineOf(node).log.refusals();
   }
   std::string ExplainFailedStart(NodeId node, Slice advice) const override {
@@ -241,9 +245,9 @@ class Supervisor final : public Guests {
   GuestStats stats() const override { return run_.stats; }
   const Audit& audit() const override { return run_.audit; }
 
-  absl::StatusOr<std::vector<ProcessDump>> Dump(
+  absl::StatusOr<std::vector<ProcessDump>> DumpProcesses(
       NodeId node, const std::string& directory) const override;
-  std::string Stacks(NodeId node) const override {
+  std::string ThreadStacks(NodeId node) const override {
     std::string text;
     for (const auto& process : KernelOf(node).processes())
       absl::StrAppend(&text, StacksOfProcess(*process->threads.front()), "\n");
@@ -296,14 +300,14 @@ class Supervisor final : public Guests {
   void Stop(Machine& machine, absl::FunctionRef<void(SimDisk&)> crash);
   void OnExit(const CommandExit& exit);
   void OnDiskTrigger(NodeId node, const FileOperation& op);
-  void Post(NodeId about, Nanos at, std::function<void()> deliver);
+  void ScheduleCallback(NodeId about, Nanos at, std::function<void()> deliver);
 
   const TracingScope tracing_;
   SimNetwork* const network_;
   const GuestOptions options_;
   bool run_ended_ = false;
   World* world_ = nullptr;
-  RunState run_;
+  SharedKernelState run_;
   std::vector<sock_filter> filter_;
   std::vector<sock_filter> container_filter_;
   std::map<NodeId, Machine> machines_;
@@ -319,20 +323,21 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
                        GuestOptions options)
     : network_(network), options_(std::move(options)) {
   HostUsage& use = run_.audit.host_usage();
-  use.view = options_.view;
+  use.view = options_.host_view;
   use.mounts_system = false;
-  use.shown.insert(options_.host_directories.begin(),
-                   options_.host_directories.end());
+  use.exposed_paths.insert(options_.host_directories.begin(),
+                           options_.host_directories.end());
   for (GuestNode& node : nodes) {
     const NodeId id = node.runtime->id();
     world_ = node.runtime->world();
     if (node.container) {
       for (const BindMount& mount : node.container->mounts)
-        use.shown.insert(mount.source);
+        use.exposed_paths.insert(mount.source);
       for (const Volume& volume : node.container->volumes) {
-        if (!volume.host_path.empty()) use.shown.insert(volume.host_path);
+        if (!volume.host_path.empty())
+          use.exposed_paths.insert(volume.host_path);
       }
-      use.looked_up.merge(
+      use.looked_up_paths.merge(
           HostPathsAroundMountPoints(*node.container, use.view));
       if (container_filter_.empty()) {
         run_.container_syscalls = MakeContainerSyscallTable();
@@ -341,20 +346,20 @@ Supervisor::Supervisor(SimNetwork* network, std::vector<GuestNode> nodes,
     } else {
       use.mounts_system = true;
       // PlanRoot depends on which of these the host has.
-      use.looked_up.insert({"/etc/group", "/etc/hostname", "/etc/hosts",
-                            "/etc/machine-id", "/etc/nsswitch.conf",
-                            "/etc/passwd", "/etc/resolv.conf"});
-      use.looked_up.insert(std::begin(kSystemDirectories),
-                           std::end(kSystemDirectories));
+      use.looked_up_paths.insert({"/etc/group", "/etc/hostname", "/etc/hosts",
+                                  "/etc/machine-id", "/etc/nsswitch.conf",
+                                  "/etc/passwd", "/etc/resolv.conf"});
+      use.looked_up_paths.insert(std::begin(kSystemDirectories),
+                                 std::end(kSystemDirectories));
     }
     AddDisk(machines_.emplace(id, Machine{std::move(node)}).first->second);
   }
-  run_.calls = MakeSyscallTable();
+  run_.syscalls = MakeSyscallTable();
   run_.audited = options_.audit;
-  run_.compute_limit = options_.compute_limit;
+  run_.max_cpu_without_syscall = options_.max_cpu_without_syscall;
   run_.parks_go_monitor = options_.parks_go_monitor;
   ConnectCallbacks();
-  filter_ = run_.calls.MakeFilter(options_.audit);
+  filter_ = run_.syscalls.MakeFilter(options_.audit);
 }
 
 void Supervisor::AddDisk(Machine& machine) {
@@ -366,7 +371,7 @@ void Supervisor::AddDisk(Machine& machine) {
     machine.disk = other.disk;
   }
   if (machine.disk == nullptr) machine.disk = std::make_shared<SharedDisk>();
-  machine.disk->Add(&machine.node);
+  machine.disk->AddNode(&machine.node);
 }
 
 void Supervisor::ConnectCallbacks() {
@@ -386,25 +391,27 @@ void Supervisor::ConnectCallbacks() {
     pending_lines_[number] = line;
     // A line without a newline arrives when its stream closes, after `line.at`.
     const NodeId node = line.command.node;
-    Post(node, MachineOf(node).node.runtime->busy_until(), [this, number] {
-      const auto pending = pending_lines_.extract(number);
-      if (options_.on_line) options_.on_line(pending.mapped());
-    });
+    ScheduleCallback(node, MachineOf(node).node.runtime->busy_until(),
+                     [this, number] {
+                       const auto pending = pending_lines_.extract(number);
+                       if (options_.on_line) options_.on_line(pending.mapped());
+                     });
   };
   run_.on_record = [this](const OutputLine& record) {
-    Post(record.command.node, record.at,
-         [this, record] { options_.on_record(record); });
+    ScheduleCallback(record.command.node, record.at,
+                     [this, record] { options_.on_record(record); });
   };
   run_.on_exit = [this](const CommandExit& exit) { OnExit(exit); };
   run_.on_crash = [this](const ProcessCrash& crash) {
     MachineOf(crash.node).log.AddCrash(crash);
     if (!options_.on_crash) return;
-    Post(crash.node, crash.at, [this, crash] { options_.on_crash(crash); });
+    ScheduleCallback(crash.node, crash.at,
+                     [this, crash] { options_.on_crash(crash); });
   };
   if (options_.on_site) {
     run_.on_site = [this](const SiteEvent& site) {
       const Machine& machine = MachineOf(site.node);
-      return (machine.node.is_set_up || machine.node.setup.empty()) &&
+      return (machine.node.setup_is_done || machine.node.setup.empty()) &&
              options_.on_site(site);
     };
   }
@@ -426,7 +433,7 @@ const Machine& Supervisor::MachineOf(NodeId node) const {
 }
 
 Kernel& Supervisor::KernelOf(NodeId node) const {
-  WR_CHECK_MSG(Up(node), NodeName(node) + " is down");
+  WR_CHECK_MSG(IsUp(node), NodeName(node) + " is down");
   return *MachineOf(node).kernel;
 }
 
@@ -435,7 +442,7 @@ std::string Supervisor::HostsFile(const Machine& reader) const {
   std::string text = "127.0.0.1 localhost\n";
   for (const auto& [id, machine] : machines_) {
     if (machine.node.container && &machine != &reader) continue;
-    HostRecord host = RecordOf(machine);
+    HostRecord host = HostRecordOf(machine);
     // An alias may also name other containers.
     if (machine.node.container) host.names.resize(1);
     absl::StrAppend(&text, AddressText(host.address), " ",
@@ -448,7 +455,7 @@ std::vector<HostRecord> Supervisor::DnsRecords() const {
   std::vector<HostRecord> hosts;
   for (const auto& [id, machine] : machines_) {
     if (!machine.node.container || IsRunning(machine))
-      hosts.push_back(RecordOf(machine));
+      hosts.push_back(HostRecordOf(machine));
   }
   return hosts;
 }
@@ -460,7 +467,7 @@ void Supervisor::NoteLiteralAddress(Address address) {
 }
 
 std::optional<std::string> Supervisor::ChangeAddress(NodeId node) {
-  WR_CHECK(!Up(node));
+  WR_CHECK(!IsUp(node));
   Machine& machine = MachineOf(node);
   if (machine.is_known_by_address) return std::nullopt;
   machine.address = ChangedAddressOf(node, ++machine.address_changes);
@@ -472,7 +479,7 @@ SandboxPlan Supervisor::PlanSandbox(const Machine& machine, int layer,
                                     const std::vector<int>& volumes) const {
   const NodeRuntime& runtime = *machine.node.runtime;
   const auto key = [&](std::uint64_t boot) {
-    return RandomKey(world_->seed(), Purpose("guest.identity"),
+    return RandomKey(world_->seed(), PurposeId("guest.identity"),
                      runtime.id().value(), boot);
   };
   StringMap<std::string> files =
@@ -487,18 +494,18 @@ SandboxPlan Supervisor::PlanSandbox(const Machine& machine, int layer,
   if (const std::optional<Container>& container = machine.node.container) {
     return {.host_name = machine.node.host_name,
             .working_directory = container->working_directory,
-            .root = PlanContainerRoot(*container, layer, volumes, files,
-                                      options_.view),
-            .filter = container_filter_,
+            .root_steps = PlanContainerRoot(*container, layer, volumes, files,
+                                            options_.host_view),
+            .seccomp_filter = container_filter_,
             .last_pid = machine.last_pid,
             .container = container,
-            .root_created = machine.root.created};
+            .root_created_at = machine.root.created_at};
   }
   return {.host_name = machine.node.host_name,
           .working_directory = kDataMountPoint,
-          .root = PlanRoot(options_.host_directories, files, kDataMountPoint,
-                           options_.view),
-          .filter = filter_,
+          .root_steps = PlanRoot(options_.host_directories, files,
+                                 kDataMountPoint, options_.host_view),
+          .seccomp_filter = filter_,
           .last_pid = machine.last_pid};
 }
 
@@ -507,7 +514,7 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Supervisor::StartOnHostFiles(
   WR_ASSIGN_OR_RETURN(std::unique_ptr<Sandbox> sandbox,
                       Sandbox::Start(PlanSandbox(machine)));
   if (machine.disk == nullptr) {
-    machine.node.is_set_up = false;
+    machine.node.setup_is_done = false;
   } else {
     WR_ASSIGN_OR_RETURN(*data, machine.disk->MountIn(*sandbox, machine.node));
   }
@@ -535,7 +542,7 @@ absl::StatusOr<std::unique_ptr<Sandbox>> Supervisor::StartContainer(
 }
 
 absl::Status Supervisor::StartIdle(NodeId node) {
-  WR_CHECK(!Up(node));
+  WR_CHECK(!IsUp(node));
   Machine& machine = MachineOf(node);
   NodeRuntime* runtime = machine.node.runtime;
   if (machine.network == nullptr) {
@@ -562,7 +569,7 @@ absl::Status Supervisor::StartIdle(NodeId node) {
   machine.kernel =
       std::make_unique<Kernel>(&run_, machine.network.get(), &machine.log,
                                std::move(sandbox), std::move(data),
-                               RandomKey(world_->seed(), Purpose("guest"),
+                               RandomKey(world_->seed(), PurposeId("guest"),
                                          node.value(), ++machine.starts));
   if (machine.node.container) machine.root.Restore(*machine.kernel);
   return absl::OkStatus();
@@ -574,7 +581,7 @@ absl::Status Supervisor::Start(NodeId node) {
   if (options_.on_record) WR_RETURN_IF_ERROR(machine.kernel->OpenRecordFile());
   machine.main_command = NewCommand();
   machine.kernel->ExpectCommand(machine.main_command);
-  if (machine.node.is_set_up || machine.node.setup.empty())
+  if (machine.node.setup_is_done || machine.node.setup.empty())
     return LaunchMain(node);
   const Command setup{NewCommand(), node, Command::Role::kSetup};
   WR_RETURN_IF_ERROR(Launch(setup, machine.node.setup));
@@ -607,7 +614,7 @@ absl::Status Supervisor::LaunchMain(NodeId node) {
                 machine.node.command);
 }
 
-absl::StatusOr<CommandId> Supervisor::Run(NodeId node, Slice command) {
+absl::StatusOr<CommandId> Supervisor::RunCommand(NodeId node, Slice command) {
   const Command extra{NewCommand(), node, Command::Role::kExtra};
   WR_RETURN_IF_ERROR(Launch(extra, std::string(command)));
   return extra.id;
@@ -623,7 +630,7 @@ std::string Supervisor::NewDirectory(NodeId node) {
 StringMap<std::string> Supervisor::ReadDirectory(
     NodeId node, const std::string& directory) const {
   StringMap<std::string> files;
-  if (!Up(node)) return files;
+  if (!IsUp(node)) return files;
   const Sandbox& sandbox = KernelOf(node).sandbox();
   for (std::vector<std::string> pending = {""}; !pending.empty();) {
     const std::string relative = std::move(pending.back());
@@ -631,11 +638,11 @@ StringMap<std::string> Supervisor::ReadDirectory(
     const std::string path = directory + relative;
     const std::optional<struct stat> status = sandbox.Stat(path, O_NOFOLLOW);
     if (status && S_ISDIR(status->st_mode)) {
-      for (const std::string& name : sandbox.List(path))
+      for (const std::string& name : sandbox.ListDirectory(path))
         pending.push_back(absl::StrCat(relative, "/", name));
     } else if (status && !relative.empty()) {
       files[relative.substr(1)] =
-          S_ISREG(status->st_mode) ? sandbox.Read(path) : "";
+          S_ISREG(status->st_mode) ? sandbox.ReadFile(path) : "";
     }
   }
   return files;
@@ -651,12 +658,12 @@ void Supervisor::WriteInput(CommandId command, Slice bytes, bool close) {
 
 void Supervisor::OnExit(const CommandExit& exit) {
   const NodeId node = exit.command.node;
-  Post(node, exit.at, [this, exit] {
+  ScheduleCallback(node, exit.at, [this, exit] {
     if (options_.on_exit) options_.on_exit(exit);
   });
   if (exit.command.role != Command::Role::kSetup || exit.code != 0) return;
   Machine& machine = MachineOf(node);
-  machine.node.is_set_up = true;
+  machine.node.setup_is_done = true;
   SyncDisk(node);
   const absl::Status launched = LaunchMain(node);
   if (launched.ok()) return;
@@ -669,10 +676,12 @@ void Supervisor::OnDiskTrigger(NodeId node, const FileOperation& op) {
   using Kind = DiskTriggerEvent::Kind;
   const DiskTriggerEvent moment =
       op.is_sync() ? DiskTriggerEvent{node, Kind::kSyncBegins, op.path}
-                   : DiskTriggerEvent{node, Kind::kRenamed, op.to};
-  Post(node, MachineOf(node).node.runtime->busy_until(), [this, moment] {
-    if (options_.on_disk_trigger) options_.on_disk_trigger(moment);
-  });
+                   : DiskTriggerEvent{node, Kind::kRenamed, op.new_path};
+  ScheduleCallback(node, MachineOf(node).node.runtime->busy_until(),
+                   [this, moment] {
+                     if (options_.on_disk_trigger)
+                       options_.on_disk_trigger(moment);
+                   });
 }
 
 // The disk must crash before its files are closed, because closing a file can
@@ -680,23 +689,23 @@ void Supervisor::OnDiskTrigger(NodeId node, const FileOperation& op) {
 void Supervisor::Stop(Machine& machine,
                       absl::FunctionRef<void(SimDisk&)> crash) {
   DataDirectory* const data =
-      machine.kernel == nullptr ? nullptr : machine.kernel->data();
+      machine.kernel == nullptr ? nullptr : machine.kernel->data_directory();
   if (data != nullptr && !data->stale()) data->CollectMappedWrites();
   if (machine.node.disk != nullptr) crash(*machine.node.disk);
-  if (data != nullptr && !data->stale() && machine.disk->HasOneUser()) {
+  if (data != nullptr && !data->stale() && machine.disk->IsMountedByOneNode()) {
     machine.node.disk->ProcessKill();
   }
   if (machine.kernel != nullptr && machine.node.container)
     machine.root.Save(*machine.kernel);
   if (machine.kernel != nullptr && machine.kernel->last_pid() != 0) {
-    machine.last_pid = machine.kernel->last_pid() % kPidWrap;
+    machine.last_pid = machine.kernel->last_pid() % kPidWraparound;
   }
   machine.kernel.reset();
-  if (machine.disk != nullptr) machine.disk->Release();
+  if (machine.disk != nullptr) machine.disk->ReleaseIfUnused();
 }
 
 void Supervisor::Kill(NodeId node) {
-  WR_CHECK(Up(node));
+  WR_CHECK(IsUp(node));
   Stop(MachineOf(node), [](SimDisk&) {});
 }
 
@@ -717,7 +726,7 @@ std::string Supervisor::KillProcess(NodeId node,
   Kernel& kernel = KernelOf(node);
   std::vector<Process*> candidates;
   for (const auto& process : kernel.processes()) {
-    if (process->origin.role == Command::Role::kMain &&
+    if (process->ancestor_command.role == Command::Role::kMain &&
         matches(process->program)) {
       candidates.push_back(process.get());
     }
@@ -753,11 +762,12 @@ void Supervisor::PowerOff(NodeId node,
 }
 
 void Supervisor::SyncDisk(NodeId node) {
-  if (!Up(node)) return;
-  if (DataDirectory* data = KernelOf(node).data()) data->SyncAll();
+  if (!IsUp(node)) return;
+  if (DataDirectory* data = KernelOf(node).data_directory()) data->SyncAll();
 }
 
-void Supervisor::Post(NodeId about, Nanos at, std::function<void()> deliver) {
+void Supervisor::ScheduleCallback(NodeId about, Nanos at,
+                                  std::function<void()> deliver) {
   const EventFn fire = [](void* object, std::uint64_t number) {
     static_cast<Supervisor*>(object)
         ->pending_callbacks_.extract(number)
@@ -774,7 +784,7 @@ void Supervisor::Post(NodeId about, Nanos at, std::function<void()> deliver) {
                                 std::move(deliver)};
 }
 
-absl::StatusOr<std::vector<ProcessDump>> Supervisor::Dump(
+absl::StatusOr<std::vector<ProcessDump>> Supervisor::DumpProcesses(
     NodeId node, const std::string& directory) const {
   std::vector<const Process*> processes;
   for (const auto& process : KernelOf(node).processes()) {
@@ -791,9 +801,9 @@ absl::StatusOr<std::vector<ProcessDump>> Supervisor::Dump(
   return dumps;
 }
 
-std::vector<Unsupported> Supervisor::unsupported() const {
-  std::vector<Unsupported> all;
-  for (const auto& [what, count] : run_.unsupported) {
+std::vector<UnsupportedFeature> Supervisor::unsupported_features() const {
+  std::vector<UnsupportedFeature> all;
+  for (const auto& [what, count] : run_.unsupported_counts) {
     all.push_back({what.first, what.second, count});
   }
   return all;
@@ -801,12 +811,13 @@ std::vector<Unsupported> Supervisor::unsupported() const {
 
 }  // namespace
 
-absl::Status CheckMachine() {
+absl::Status CheckHostCanRunGuests() {
   const TracingScope tracing;
-  return Sandbox::Start({.host_name = "check",
-                         .working_directory = kDataMountPoint,
-                         .root = PlanRoot({}, {}, kDataMountPoint),
-                         .filter = MakeSyscallTable().MakeFilter(false)})
+  return Sandbox::Start(
+             {.host_name = "check",
+              .working_directory = kDataMountPoint,
+              .root_steps = PlanRoot({}, {}, kDataMountPoint),
+              .seccomp_filter = MakeSyscallTable().MakeFilter(false)})
       .status();
 }
 

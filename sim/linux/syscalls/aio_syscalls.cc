@@ -27,7 +27,7 @@ class AioContext : public std::enable_shared_from_this<AioContext> {
     io_event event{};
     Descriptor event_file{};  // the eventfd of IOCB_FLAG_RESFD
     // For a read: where its bytes go, and the bytes of the real file.
-    Transfer into{};
+    IoTransfer into{};
     std::string bytes{};
     bool trusts_disk = false;  // the disk's bytes, if corrupt, replace them
   };
@@ -67,7 +67,7 @@ class AioContext : public std::enable_shared_from_this<AioContext> {
       const std::uint64_t one = 1;
       (void)!::write(request.event_file.get(), &one, sizeof one);
     }
-    kernel_.WakeAll(Change::kAioCompletion);
+    kernel_.WakeAll(WakeEvent::kAioCompletion);
     kernel_.ScheduleTurn();
   }
 
@@ -108,7 +108,7 @@ Outcome IoSetup(Thread& thread) {
 
 Outcome IoDestroy(Thread& thread) {
   if (thread.process.aio_contexts.erase(thread.arg(0)) == 0) return -EINVAL;
-  thread.kernel.WakeAll(Change::kAioCompletion);
+  thread.kernel.WakeAll(WakeEvent::kAioCompletion);
   return thread.tracee.RunOtherSyscall(SYS_munmap, {thread.arg(0), kPageBytes});
 }
 
@@ -120,7 +120,7 @@ class AioSubmission {
         context_(*context),
         block_(thread->tracee.Read<iocb>(address)),
         file_(*thread, int(block_.aio_fildes)),
-        data_(thread->kernel.data()),
+        data_(thread->kernel.data_directory()),
         mirrored_(data_ == nullptr ? nullptr : data_->Find(file_.status)),
         request_{.event = {block_.aio_data, address, 0, 0}} {}
 
@@ -138,15 +138,15 @@ class AioSubmission {
     if (block_.aio_offset < 0) return -EINVAL;
     switch (block_.aio_lio_opcode) {
       case IOCB_CMD_PREAD:
-        return Read(Transfer::OfBuffer(block_.aio_buf, block_.aio_nbytes));
+        return Read(IoTransfer::OfBuffer(block_.aio_buf, block_.aio_nbytes));
       case IOCB_CMD_PREADV:
         return Read(
-            Transfer::OfVector(thread_, block_.aio_buf, block_.aio_nbytes));
+            IoTransfer::OfVector(thread_, block_.aio_buf, block_.aio_nbytes));
       case IOCB_CMD_PWRITE:
-        return Write(Transfer::OfBuffer(block_.aio_buf, block_.aio_nbytes));
+        return Write(IoTransfer::OfBuffer(block_.aio_buf, block_.aio_nbytes));
       case IOCB_CMD_PWRITEV:
         return Write(
-            Transfer::OfVector(thread_, block_.aio_buf, block_.aio_nbytes));
+            IoTransfer::OfVector(thread_, block_.aio_buf, block_.aio_nbytes));
       case IOCB_CMD_FSYNC:
         return Change(SYS_fsync, [] { return std::int64_t{0}; });
       case IOCB_CMD_FDSYNC:
@@ -160,7 +160,7 @@ class AioSubmission {
  private:
   std::uint64_t offset() const { return std::uint64_t(block_.aio_offset); }
   int access_mode() const {
-    return ::fcntl(file_.copy.get(), F_GETFL) & O_ACCMODE;
+    return ::fcntl(file_.descriptor_copy.get(), F_GETFL) & O_ACCMODE;
   }
 
   Outcome Start(std::int64_t result,
@@ -170,31 +170,31 @@ class AioSubmission {
     return 0;
   }
 
-  Outcome Read(const Transfer& into) {
+  Outcome Read(const IoTransfer& into) {
     if (access_mode() == O_WRONLY) return -EBADF;
     if (mirrored_ != nullptr && IsMisalignedDirectIo(file_, into, offset())) {
       return Start(-EINVAL);
     }
     std::string bytes(std::min(into.size, std::uint64_t(file_.status.st_size)),
                       '\0');
-    const ssize_t n = ::pread(file_.copy.get(), bytes.data(), bytes.size(),
-                              block_.aio_offset);
+    const ssize_t n = ::pread(file_.descriptor_copy.get(), bytes.data(),
+                              bytes.size(), block_.aio_offset);
     if (n < 0) return Start(-errno);
     request_.into = into;
     request_.bytes = bytes.substr(0, std::size_t(n));
     if (mirrored_ == nullptr) return Start(n);
-    request_.trusts_disk = !mirrored_->mapped;
+    request_.trusts_disk = !mirrored_->has_writable_mapping;
     return Start(n, data_->Read(*mirrored_, offset(), into.size));
   }
 
-  Outcome Write(const Transfer& from) {
+  Outcome Write(const IoTransfer& from) {
     if (access_mode() == O_RDONLY) return -EBADF;
     if (mirrored_ != nullptr) {
       if (IsMisalignedDirectIo(file_, from, offset())) return Start(-EINVAL);
       // As on Linux, io_submit waits while the file system allocates space.
-      std::shared_ptr<DiskRequest>& admission = thread_.call.disk;
+      std::shared_ptr<DiskRequest>& admission = thread_.call.disk_request;
       if (admission == nullptr) {
-        admission = data_->AdmitWrite(*mirrored_, offset() + from.size);
+        admission = data_->CheckBeforeWrite(*mirrored_, offset() + from.size);
       }
       if (!admission->done) return thread_.WaitForDisk();
       if (admission->error != 0) {
@@ -206,8 +206,9 @@ class AioSubmission {
     if (bytes.size() < from.size) return Start(-EFAULT);
     return Change(SYS_pwritev2, [&]() -> std::int64_t {
       const iovec all{bytes.data(), bytes.size()};
-      const ssize_t n = ::pwritev2(file_.copy.get(), &all, 1, block_.aio_offset,
-                                   int(block_.aio_rw_flags) & RWF_APPEND);
+      const ssize_t n =
+          ::pwritev2(file_.descriptor_copy.get(), &all, 1, block_.aio_offset,
+                     int(block_.aio_rw_flags) & RWF_APPEND);
       return n < 0 ? -errno : n;
     });
   }
@@ -220,7 +221,8 @@ class AioSubmission {
     traced.arguments = {
         block_.aio_fildes, 0, 0,
         offset(),          0, std::uint64_t(block_.aio_rw_flags)};
-    const bool is_on_disk = mirrored_ != nullptr && data_->Begin(&traced);
+    const bool is_on_disk =
+        mirrored_ != nullptr && data_->BeginSyscall(&traced);
     const std::int64_t result = change();
     return Start(result, is_on_disk && result >= 0
                              ? ApplyToDisk(thread_, traced, result)
@@ -248,7 +250,7 @@ Outcome IoSubmit(Thread& thread) {
                      : AioSubmission(&thread, context, address).Submit();
     if (outcome.blocks() || (outcome.result < 0 && done == 0)) return outcome;
     if (outcome.result < 0) break;
-    thread.call.disk = nullptr;
+    thread.call.disk_request = nullptr;
   }
   return std::int64_t(done);
 }
@@ -265,13 +267,13 @@ Outcome IoGetevents(Thread& thread) {
   if (thread.arg(4) != 0) {
     thread.SetTimeout(ToNanos(thread.tracee.Read<timespec>(thread.arg(4))));
   }
-  if (events.size() < min_count && !thread.Expired()) {
+  if (events.size() < min_count && !thread.DeadlineExpired()) {
     if (thread.call.number == SYS_io_pgetevents) {
-      thread.call.signal_mask =
+      thread.call.signal_mask_address =
           thread.tracee.Read<std::uint64_t>(thread.arg(5));
     }
     if (!thread.HasSignal()) {
-      thread.call.awaits = Change::kAioCompletion;
+      thread.call.awaited_event = WakeEvent::kAioCompletion;
       return Outcome::Block();
     }
     if (events.empty()) return thread.Interrupt(/*restarts=*/false);

@@ -13,7 +13,7 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr std::uint32_t kKeepId = ~std::uint32_t{0};
-using IdsOfProcess = ProcessIds Process::*;
+using IdsOfProcess = CredentialIds Process::*;
 
 template <IdsOfProcess kIds, std::size_t kIndex>
 Outcome Getuid(Thread& thread) {
@@ -32,11 +32,11 @@ Outcome Getresuid(Thread& thread) {
 // setuid, setreuid and setresuid have 1, 2 and 3 arguments.
 template <IdsOfProcess kIds, int kArguments>
 Outcome Setresuid(Thread& thread) {
-  ProcessIds& ids = thread.process.*kIds;
-  const bool is_root = thread.process.users[1] == 0;
-  ProcessIds wanted = {std::uint32_t(thread.arg(0)),
-                       std::uint32_t(thread.arg(1)),
-                       std::uint32_t(thread.arg(2))};
+  CredentialIds& ids = thread.process.*kIds;
+  const bool is_root = thread.process.user_ids[1] == 0;
+  CredentialIds wanted = {std::uint32_t(thread.arg(0)),
+                          std::uint32_t(thread.arg(1)),
+                          std::uint32_t(thread.arg(2))};
   if (kArguments == 1) {
     const std::uint32_t others = is_root ? wanted[0] : kKeepId;
     wanted = {others, wanted[0], others};
@@ -48,7 +48,7 @@ Outcome Setresuid(Thread& thread) {
   }
   // setpriv keeps its capabilities, and sets its groups after its user.
   const bool may_choose =
-      is_root || (kIds == &Process::groups && kArguments == 3);
+      is_root || (kIds == &Process::group_ids && kArguments == 3);
   for (std::size_t i = 0; i < ids.size(); ++i) {
     if (wanted[i] == kKeepId) wanted[i] = ids[i];
     if (!may_choose && std::ranges::count(ids, wanted[i]) == 0) return -EPERM;
@@ -68,7 +68,7 @@ Outcome ChownInContainer(Thread& thread) {
 }  // namespace
 
 Outcome GetPeerCredentials(Thread& thread) {
-  const std::int64_t result = thread.tracee.Run();
+  const std::int64_t result = thread.tracee.RunSyscall();
   if (result != 0 ||
       thread.tracee.Read<socklen_t>(thread.arg(4)) < sizeof(ucred)) {
     return result;
@@ -76,33 +76,33 @@ Outcome GetPeerCredentials(Thread& thread) {
   auto peer = thread.tracee.Read<ucred>(thread.arg(3));
   for (const auto& process : thread.kernel.processes()) {
     if (process->id != peer.pid) continue;
-    peer.uid = process->users[1];
-    peer.gid = process->groups[1];
+    peer.uid = process->user_ids[1];
+    peer.gid = process->group_ids[1];
   }
   thread.tracee.Write(thread.arg(3), peer);
   return 0;
 }
 
 SyscallTable MakeContainerSyscallTable() {
-  constexpr IdsOfProcess kUsers = &Process::users;
-  constexpr IdsOfProcess kGroups = &Process::groups;
+  constexpr IdsOfProcess kUsers = &Process::user_ids;
+  constexpr IdsOfProcess kGroups = &Process::group_ids;
   SyscallTable table = MakeSyscallTable();
-  table.Replace({SYS_getuid}, Getuid<kUsers, 0>);
-  table.Replace({SYS_geteuid, SYS_setfsuid}, Getuid<kUsers, 1>);
-  table.Replace({SYS_getgid}, Getuid<kGroups, 0>);
-  table.Replace({SYS_getegid, SYS_setfsgid}, Getuid<kGroups, 1>);
-  table.Replace({SYS_getresuid}, Getresuid<kUsers>);
-  table.Replace({SYS_getresgid}, Getresuid<kGroups>);
-  table.Replace({SYS_setuid}, Setresuid<kUsers, 1>);
-  table.Replace({SYS_setreuid}, Setresuid<kUsers, 2>);
-  table.Replace({SYS_setresuid}, Setresuid<kUsers, 3>);
-  table.Replace({SYS_setgid}, Setresuid<kGroups, 1>);
-  table.Replace({SYS_setregid}, Setresuid<kGroups, 2>);
-  table.Replace({SYS_setresgid}, Setresuid<kGroups, 3>);
-  table.Replace({SYS_setgroups, SYS_capset},
-                [](Thread&) { return Outcome(0); });
-  table.Replace({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat},
-                ChownInContainer);
+  table.ReplaceHandler({SYS_getuid}, Getuid<kUsers, 0>);
+  table.ReplaceHandler({SYS_geteuid, SYS_setfsuid}, Getuid<kUsers, 1>);
+  table.ReplaceHandler({SYS_getgid}, Getuid<kGroups, 0>);
+  table.ReplaceHandler({SYS_getegid, SYS_setfsgid}, Getuid<kGroups, 1>);
+  table.ReplaceHandler({SYS_getresuid}, Getresuid<kUsers>);
+  table.ReplaceHandler({SYS_getresgid}, Getresuid<kGroups>);
+  table.ReplaceHandler({SYS_setuid}, Setresuid<kUsers, 1>);
+  table.ReplaceHandler({SYS_setreuid}, Setresuid<kUsers, 2>);
+  table.ReplaceHandler({SYS_setresuid}, Setresuid<kUsers, 3>);
+  table.ReplaceHandler({SYS_setgid}, Setresuid<kGroups, 1>);
+  table.ReplaceHandler({SYS_setregid}, Setresuid<kGroups, 2>);
+  table.ReplaceHandler({SYS_setresgid}, Setresuid<kGroups, 3>);
+  table.ReplaceHandler({SYS_setgroups, SYS_capset},
+                       [](Thread&) { return Outcome(0); });
+  table.ReplaceHandler({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat},
+                       ChownInContainer);
   return table;
 }
 

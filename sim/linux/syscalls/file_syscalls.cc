@@ -42,7 +42,7 @@ std::optional<std::string> PathOnDisk(const Thread& thread, Slice path) {
   std::optional<std::string> found;
   for (const Volume& volume : container->volumes) {
     if (covers(volume.target))
-      found = absl::StrCat(volume.on_disk, path.substr(innermost));
+      found = absl::StrCat(volume.path_on_disk, path.substr(innermost));
   }
   return found == "" ? "/" : found;
 }
@@ -59,17 +59,18 @@ Outcome ChangeDirectoryEntry(Thread& thread, const std::string& guest_path,
   const Outcome outcome = RunDiskSyscall(
       thread, [&](DataDirectory& data, const TracedSyscall& call) {
         const std::optional<std::string> path = PathOnDisk(thread, guest_path);
-        return path ? data.AdmitName(
+        return path ? data.CheckBeforeNameChange(
                           call, *path,
                           PathOnDisk(thread, old_path).value_or(*path))
                     : nullptr;
       });
   if (outcome.blocks()) return outcome;
-  const std::int64_t result = outcome.kind == Outcome::Kind::kPass
-                                  ? thread.tracee.Run()
+  const std::int64_t result = outcome.kind == Outcome::Kind::kPassThrough
+                                  ? thread.tracee.RunSyscall()
                                   : outcome.result;
   if (result == -ENOENT) {
-    thread.kernel.log().AddFailedWrite(thread.process.program, guest_path);
+    thread.kernel.start_log().AddFailedWrite(thread.process.program,
+                                             guest_path);
   }
   if (result >= 0 && SetsModificationTime(thread.call.number)) {
     TouchAfterTruncate(thread.kernel, guest_path);
@@ -81,7 +82,7 @@ Outcome ChangeDirectoryEntry(Thread& thread, const std::string& guest_path,
 // descriptor of its directory comes before each.
 template <bool kAt, std::size_t... kPaths>
 Outcome DirectoryEntrySyscall(Thread& thread) {
-  if (thread.call.begun) return RunDiskSyscall(thread);
+  if (thread.call.one_time_work_done) return RunDiskSyscall(thread);
   std::string path;
   std::string old_path;
   for (const std::size_t argument : {kPaths...}) {
@@ -94,7 +95,7 @@ Outcome DirectoryEntrySyscall(Thread& thread) {
 
 // --------------------------------------------------------------------- open
 
-bool IsFileOfHost(const Thread& thread, const struct stat& status) {
+bool IsHostFile(const Thread& thread, const struct stat& status) {
   const Sandbox& sandbox = thread.kernel.sandbox();
   return S_ISREG(status.st_mode) && status.st_nlink > 0 &&
          sandbox.NumberOfDevice(status.st_dev) == 0;
@@ -110,7 +111,8 @@ bool FifoHasHadWriter(const Descriptor& reader) {
 
 // The real call runs with O_NONBLOCK. A writer repeats it until there is a
 // reader. A reader keeps its descriptor in call.result until there is a writer.
-// Both wait for Change::kUnlock. `at` is the index of the path argument.
+// Both wait for WakeEvent::kResourceReleased. `at` is the index of the path
+// argument.
 Outcome OpenFifo(Thread& thread, std::size_t at, int flags) {
   SyscallState& call = thread.call;
   const bool waits = (flags & (O_NONBLOCK | O_PATH)) == 0;
@@ -123,17 +125,18 @@ Outcome OpenFifo(Thread& thread, std::size_t at, int flags) {
         SYS_openat, {at == 1 ? thread.arg(0) : std::uint64_t(AT_FDCWD),
                      thread.arg(at), std::uint64_t(flags | O_NONBLOCK)});
     if (call.result == -ENXIO && waits)
-      return thread.BlockUntil(Change::kUnlock);
+      return thread.BlockUntil(WakeEvent::kResourceReleased);
     if (call.result < 0) return call.result;
-    thread.kernel.WakeAll(Change::kUnlock);
+    thread.kernel.WakeAll(WakeEvent::kResourceReleased);
     if (!waits) return call.result;
     call.items_done = 1;
     thread.tracee.ReenterSyscall();
   }
   const OpenFile file(thread, int(call.result));
-  if ((flags & O_ACCMODE) != O_RDONLY || FifoHasHadWriter(file.copy)) {
-    ::fcntl(file.copy.get(), F_SETFL,
-            ::fcntl(file.copy.get(), F_GETFL) & ~O_NONBLOCK);
+  if ((flags & O_ACCMODE) != O_RDONLY ||
+      FifoHasHadWriter(file.descriptor_copy)) {
+    ::fcntl(file.descriptor_copy.get(), F_SETFL,
+            ::fcntl(file.descriptor_copy.get(), F_GETFL) & ~O_NONBLOCK);
     return call.result;
   }
   if (thread.HasSignal()) {
@@ -141,12 +144,12 @@ Outcome OpenFifo(Thread& thread, std::size_t at, int flags) {
     thread.tracee.ReenterSyscall();
     return thread.Interrupt(/*restarts=*/true);
   }
-  call.awaits = Change::kUnlock;
+  call.awaited_event = WakeEvent::kResourceReleased;
   return Outcome::Block();
 }
 
 Outcome Open(Thread& thread) {
-  if (thread.call.begun) return RunDiskSyscall(thread);
+  if (thread.call.one_time_work_done) return RunDiskSyscall(thread);
   const long number = thread.call.number;
   const std::size_t at = number == SYS_openat ? 1 : 0;
   const int flags =
@@ -164,12 +167,13 @@ Outcome Open(Thread& thread) {
       ((flags & O_CREAT) != 0 && !status)) {
     return ChangeDirectoryEntry(thread, path);
   }
-  const std::int64_t result = NotePathError(thread, path, thread.tracee.Run());
+  const std::int64_t result =
+      NotePathError(thread, path, thread.tracee.RunSyscall());
   if (result < 0) return result;
   if (const OpenFile file(thread, int(result));
-      IsFileOfHost(thread, file.status)) {
-    NoteHostFile(thread, &HostUsage::opened, GuestPath(thread, int(result), ""),
-                 file.status);
+      IsHostFile(thread, file.status)) {
+    NoteHostFile(thread, &HostUsage::opened_files,
+                 GuestPath(thread, int(result), ""), file.status);
   }
   return result;
 }
@@ -183,34 +187,34 @@ Outcome FtruncateOrFallocate(Thread& thread) {
     return thread.Refuse("fallocate that collapses or inserts a range",
                          EOPNOTSUPP);
   }
-  if (!thread.call.begun)
+  if (!thread.call.one_time_work_done)
     NoteWrite(thread.kernel, OpenFile(thread, thread.int_arg(0)));
   return RunDiskSyscall(
       thread, [&](DataDirectory& data, const TracedSyscall& call) {
         const bool allocates = call.number == SYS_fallocate &&
                                (thread.arg(1) & FALLOC_FL_PUNCH_HOLE) == 0;
-        return data.AdmitWrite(*call.file,
-                               allocates ? thread.arg(2) + thread.arg(3) : 0);
+        return data.CheckBeforeWrite(
+            *call.file, allocates ? thread.arg(2) + thread.arg(3) : 0);
       });
 }
 
 Outcome Chown(Thread& thread) {
   const Outcome outcome = RunDiskSyscall(thread);
-  return DenyUnmappedIds(thread, outcome.kind == Outcome::Kind::kPass
-                                     ? thread.tracee.Run()
+  return DenyUnmappedIds(thread, outcome.kind == Outcome::Kind::kPassThrough
+                                     ? thread.tracee.RunSyscall()
                                      : outcome);
 }
 
 // The real calls would sync the disks of the host.
 Outcome Sync(Thread& thread) {
-  if (DataDirectory* data = thread.kernel.data()) data->SyncAll();
+  if (DataDirectory* data = thread.kernel.data_directory()) data->SyncAll();
   return 0;
 }
 
 Outcome Mmap(Thread& thread) {
-  if ((thread.arg(3) & MAP_ANONYMOUS) != 0) return Outcome::Pass();
+  if ((thread.arg(3) & MAP_ANONYMOUS) != 0) return Outcome::PassThrough();
   if ((thread.arg(3) & MAP_SHARED) != 0) return RunDiskSyscall(thread);
-  const std::int64_t address = thread.tracee.Run();
+  const std::int64_t address = thread.tracee.RunSyscall();
   if (address < 0) return address;
   RegisterCodeMapping(thread, {.path = GuestPath(thread, thread.int_arg(4), ""),
                                .address = std::uint64_t(address),
@@ -235,17 +239,17 @@ void HoldFilesBeforeClose(Thread& thread) {
 
 Outcome Close(Thread& thread) {
   HoldFilesBeforeClose(thread);
-  thread.kernel.WakeAll(Change::kUnlock);
+  thread.kernel.WakeAll(WakeEvent::kResourceReleased);
   const bool closes_socket =
-      thread.call.number == SYS_close && !thread.call.begun &&
+      thread.call.number == SYS_close && !thread.call.one_time_work_done &&
       OpenFile(thread, thread.int_arg(0)).As<InternetSocket>() != nullptr;
   if (closes_socket) {
     // The next call must find the port free, and a local peer at its end.
-    const std::int64_t result = thread.tracee.Run();
-    thread.kernel.files().RemoveClosed();
+    const std::int64_t result = thread.tracee.RunSyscall();
+    thread.kernel.virtual_files().RemoveClosed();
     return result;
   }
-  return thread.call.number == SYS_close_range ? Outcome::Pass()
+  return thread.call.number == SYS_close_range ? Outcome::PassThrough()
                                                : RunDiskSyscall(thread);
 }
 
@@ -255,8 +259,8 @@ Outcome Close(Thread& thread) {
 Outcome WaitForLock(Thread& thread, const Arguments& trying) {
   const std::int64_t result =
       thread.tracee.RunOtherSyscall(thread.call.number, trying);
-  if (result == -EAGAIN) return thread.BlockUntil(Change::kUnlock);
-  thread.kernel.WakeAll(Change::kUnlock);
+  if (result == -EAGAIN) return thread.BlockUntil(WakeEvent::kResourceReleased);
+  thread.kernel.WakeAll(WakeEvent::kResourceReleased);
   return result;
 }
 
@@ -264,8 +268,8 @@ Outcome Flock(Thread& thread) {
   if ((thread.arg(1) & LOCK_NB) == 0) {
     return WaitForLock(thread, {thread.arg(0), thread.arg(1) | LOCK_NB});
   }
-  thread.kernel.WakeAll(Change::kUnlock);
-  return Outcome::Pass();
+  thread.kernel.WakeAll(WakeEvent::kResourceReleased);
+  return Outcome::PassThrough();
 }
 
 // True if the process `holder` waits, directly or through others, for a record
@@ -295,11 +299,11 @@ Outcome WaitForRecordLock(Thread& thread) {
   const std::int64_t result = tracee.RunOtherSyscall(
       SYS_fcntl, {thread.arg(0), F_SETLK, thread.arg(2)});
   if (result != -EAGAIN) {
-    thread.kernel.WakeAll(Change::kUnlock);
+    thread.kernel.WakeAll(WakeEvent::kResourceReleased);
     // As on Linux, the lock is dropped if its descriptor has been closed.
     return thread.call.closed_files.empty() ? result : -EBADF;
   }
-  char* const scratch = thread.kernel.sandbox().page().scratch;
+  char* const scratch = thread.kernel.sandbox().shared_page().scratch;
   auto lock = tracee.Read<struct flock>(thread.arg(2));
   std::memcpy(scratch, &lock, sizeof lock);
   tracee.InjectSyscall(kSyscallInstruction, SYS_fcntl,
@@ -307,7 +311,7 @@ Outcome WaitForRecordLock(Thread& thread) {
   std::memcpy(&lock, scratch, sizeof lock);
   thread.call.lock_holder = lock.l_type == F_UNLCK ? 0 : lock.l_pid;
   if (WouldDeadlock(thread, thread.call.lock_holder)) return -EDEADLK;
-  return thread.BlockUntil(Change::kUnlock);
+  return thread.BlockUntil(WakeEvent::kResourceReleased);
 }
 
 // `owner` is a process or thread, or a process group if it is negative. Any
@@ -315,7 +319,7 @@ Outcome WaitForRecordLock(Thread& thread) {
 void RecordSigioOwner(const Thread& thread, int owner) {
   for (const auto& process : thread.kernel.processes()) {
     for (const auto& member : process->threads) {
-      if (owner < 0 || member->id == owner) process->owns_descriptors = true;
+      if (owner < 0 || member->id == owner) process->may_receive_sigio = true;
     }
   }
 }
@@ -328,7 +332,7 @@ Outcome Fcntl(Thread& thread) {
       return WaitForLock(thread, {thread.arg(0), F_OFD_SETLK, thread.arg(2)});
     case F_SETLK:
     case F_OFD_SETLK:
-      thread.kernel.WakeAll(Change::kUnlock);
+      thread.kernel.WakeAll(WakeEvent::kResourceReleased);
       break;
     // Linux can be built or configured without these, and then says EINVAL.
     case F_SETLEASE:
@@ -347,7 +351,7 @@ Outcome Fcntl(Thread& thread) {
     default:
       break;
   }
-  return Outcome::Pass();
+  return Outcome::PassThrough();
 }
 
 // The simulated disk reserves the space of an fallocate. The real file needs
@@ -360,7 +364,7 @@ std::int64_t RunSparseFallocate(Thread& thread) {
   const bool zeroes = (mode & ~FALLOC_FL_KEEP_SIZE) == FALLOC_FL_ZERO_RANGE;
   if (thread.call.number != SYS_fallocate || (mode != 0 && !zeroes) ||
       offset < 0 || length <= 0) {
-    return thread.tracee.Run();
+    return thread.tracee.RunSyscall();
   }
   if (zeroes) {
     const std::int64_t result = thread.tracee.RunOtherSyscall(
@@ -387,24 +391,26 @@ std::string ConnectionName(const InternetSocket& socket) {
 
 // The path that the call reads, changes or syncs; "" if there is none.
 std::string AccessedPath(const Thread& thread) {
-  using File = SiteSyscall::File;
+  using File = SiteSyscall::FileArgument;
   const auto site =
       std::ranges::find(kSiteSyscalls, Slice(SyscallName(thread.call.number)),
                         &SiteSyscall::name);
   if (site == kSiteSyscalls.end()) return "";
-  if (site->file == File::kDescriptor) {
+  if (site->file_argument == File::kDescriptor) {
     const OpenFile file(thread, thread.int_arg(0));
     if (const InternetSocket* const socket = file.As<InternetSocket>())
-      return site->reads ? "" : ConnectionName(*socket);
-    if (file.simulated != nullptr && file.simulated->IsOutput())
-      return site->reads ? "" : kOutputFile;
-    const bool on_disk = file.valid() && file.status.st_nlink > 0 &&
-                         thread.kernel.data()->Find(file.status) != nullptr;
+      return site->is_read_call ? "" : ConnectionName(*socket);
+    if (file.virtual_file != nullptr && file.virtual_file->IsLogOutput())
+      return site->is_read_call ? "" : kOutputFile;
+    const bool on_disk =
+        file.valid() && file.status.st_nlink > 0 &&
+        thread.kernel.data_directory()->Find(file.status) != nullptr;
     return on_disk ? GuestPath(thread, thread.int_arg(0), "") : "";
   }
-  const bool at = site->file == File::kPathAt;
+  const bool at = site->file_argument == File::kPathAt;
   const std::size_t path = at ? 1 : 0;
-  if (site->opens && (thread.int_arg(path + 1) & (O_CREAT | O_TRUNC)) == 0) {
+  if (site->is_open_call &&
+      (thread.int_arg(path + 1) & (O_CREAT | O_TRUNC)) == 0) {
     return "";
   }
   return GuestPath(thread, at ? thread.int_arg(0) : AT_FDCWD, thread.arg(path));
@@ -453,17 +459,17 @@ std::int64_t NotePathError(Thread& thread, const std::string& path,
                            std::int64_t result) {
   if (result == -EROFS) thread.Refuse(absl::StrCat("write to ", path), EROFS);
   if (result == -ENOENT) {
-    thread.kernel.log().AddMissingPath(thread.process.program, path);
+    thread.kernel.start_log().AddMissingPath(thread.process.program, path);
     if (IsAtOrUnder(thread.kernel.sandbox().GuestPathOf(path),
                     kProjectDirectory)) {
-      NoteHostPath(thread, &HostUsage::missing, path);
+      NoteHostPath(thread, &HostUsage::missing_paths, path);
     }
   }
   return result;
 }
 
 std::int64_t RunPathSyscall(Thread& thread, bool has_dirfd) {
-  const std::int64_t result = thread.tracee.Run();
+  const std::int64_t result = thread.tracee.RunSyscall();
   if (result != -ENOENT && result != -EROFS) return result;
   const int directory = has_dirfd ? thread.int_arg(0) : AT_FDCWD;
   return NotePathError(
@@ -475,11 +481,11 @@ void RegisterCodeMapping(Thread& thread, const CodeMapping& mapping) {
   const std::optional<struct stat> status =
       thread.kernel.sandbox().Stat(mapping.path);
   if (!status) return;
-  if (IsFileOfHost(thread, *status)) {
-    NoteHostFile(thread, &HostUsage::opened, mapping.path, *status);
+  if (IsHostFile(thread, *status)) {
+    NoteHostFile(thread, &HostUsage::opened_files, mapping.path, *status);
     // A container can replace its files, or mount others over them.
     const Container* const container = thread.kernel.sandbox().container();
-    thread.kernel.run().random_devices.Patch(
+    thread.kernel.shared_state().random_device_patcher.Patch(
         thread.kernel.sandbox(), thread.tracee, mapping,
         container == nullptr
             ? ""
@@ -492,9 +498,9 @@ void RegisterCodeMapping(Thread& thread, const CodeMapping& mapping) {
 std::shared_ptr<DiskRequest> ApplyToDisk(Thread& thread,
                                          const TracedSyscall& call,
                                          std::int64_t result) {
-  DataDirectory& data = *thread.kernel.data();
-  std::shared_ptr<DiskRequest> request = data.End(call, result);
-  if (const std::string problem = data.Problem(); !problem.empty()) {
+  DataDirectory& data = *thread.kernel.data_directory();
+  std::shared_ptr<DiskRequest> request = data.EndSyscall(call, result);
+  if (const std::string problem = data.MismatchReason(); !problem.empty()) {
     thread.kernel.ReportUnsupported(
         thread.process,
         "a file change that the simulated disk cannot track: " + problem);
@@ -502,31 +508,34 @@ std::shared_ptr<DiskRequest> ApplyToDisk(Thread& thread,
   return request;
 }
 
-Outcome RunDiskSyscall(Thread& thread, Admission admit) {
-  DataDirectory* data = thread.kernel.data();
-  if (data == nullptr) return Outcome::Pass();
+Outcome RunDiskSyscall(Thread& thread, DiskPrecheck admit) {
+  DataDirectory* data = thread.kernel.data_directory();
+  if (data == nullptr) return Outcome::PassThrough();
   SyscallState& call = thread.call;
-  if (!call.begun) {
+  if (!call.one_time_work_done) {
     TracedSyscall traced;
     traced.thread = thread.tracee.id();
     traced.number = call.number;
     traced.arguments = call.arguments;
-    if (!data->Begin(&traced)) return Outcome::Pass();
-    if (call.disk == nullptr) call.disk = admit(*data, traced);
-    if (call.disk != nullptr && !call.disk->done) return thread.WaitForDisk();
-    if (call.disk != nullptr && call.disk->error == ENOSPC) {
+    if (!data->BeginSyscall(&traced)) return Outcome::PassThrough();
+    if (call.disk_request == nullptr) call.disk_request = admit(*data, traced);
+    if (call.disk_request != nullptr && !call.disk_request->done)
+      return thread.WaitForDisk();
+    if (call.disk_request != nullptr && call.disk_request->error == ENOSPC) {
       return thread.Refuse("allocation beyond the node's disk capacity",
                            ENOSPC);
     }
-    if (call.disk != nullptr && call.disk->error != 0) return -call.disk->error;
-    call.begun = true;
+    if (call.disk_request != nullptr && call.disk_request->error != 0)
+      return -call.disk_request->error;
+    call.one_time_work_done = true;
     call.result = RunSparseFallocate(thread);
-    call.disk =
+    call.disk_request =
         call.result < 0 ? nullptr : ApplyToDisk(thread, traced, call.result);
   }
-  if (call.disk == nullptr) return call.result;
-  if (!call.disk->done) return thread.WaitForDisk();
-  return call.disk->error != 0 ? -call.disk->error : call.result;
+  if (call.disk_request == nullptr) return call.result;
+  if (!call.disk_request->done) return thread.WaitForDisk();
+  return call.disk_request->error != 0 ? -call.disk_request->error
+                                       : call.result;
 }
 
 Outcome RunDiskSyscall(Thread& thread) {
@@ -587,14 +596,15 @@ void AddFileSyscalls(SyscallTable* table) {
   table->Handle({SYS_faccessat, SYS_faccessat2}, [](Thread& thread) {
     return Outcome(RunPathSyscall(thread, /*has_dirfd=*/true));
   });
-  table->Pass({SYS_dup, SYS_fchdir, SYS_getxattr, SYS_lgetxattr, SYS_fgetxattr,
-               SYS_listxattr, SYS_llistxattr, SYS_flistxattr, SYS_memfd_create,
-               SYS_inotify_init, SYS_inotify_init1, SYS_inotify_rm_watch});
-  table->Pass(
+  table->PassThrough({SYS_dup, SYS_fchdir, SYS_getxattr, SYS_lgetxattr,
+                      SYS_fgetxattr, SYS_listxattr, SYS_llistxattr,
+                      SYS_flistxattr, SYS_memfd_create, SYS_inotify_init,
+                      SYS_inotify_init1, SYS_inotify_rm_watch});
+  table->PassThrough(
       {SYS_inotify_add_watch},
       Partial("The supervisor reads files on the node's disk after they "
               "change, which causes extra events such as `IN_ACCESS`."));
-  table->Refuse({SYS_openat2, SYS_name_to_handle_at}, kHasOlderAlternative);
+  table->Refuse({SYS_openat2, SYS_name_to_handle_at}, kHasOlderAlternativeNote);
 }
 
 }  // namespace wringer::sim::guest

@@ -29,12 +29,12 @@ Outcome WaitOnFutex(Thread& thread, int operation, bool shared) {
     SetFutexTimeout(thread, operation);
     thread.call.futex = SyscallState::FutexWait{
         .address = thread.arg(0),
-        .bits = operation == FUTEX_WAIT ? ~0u : std::uint32_t(thread.arg(5)),
+        .bitset = operation == FUTEX_WAIT ? ~0u : std::uint32_t(thread.arg(5)),
         .shared = shared,
-        .ticket = thread.kernel.run().stats.calls};
+        .wake_order = thread.kernel.shared_state().stats.syscalls};
   }
   if (thread.call.futex->woken) return 0;
-  if (thread.Expired()) return -ETIMEDOUT;
+  if (thread.DeadlineExpired()) return -ETIMEDOUT;
   if (!thread.HasSignal()) return Outcome::Block();
   return thread.Interrupt(/*restarts=*/!thread.call.deadline);
 }
@@ -59,8 +59,8 @@ Outcome Futex(Thread& thread) {
       // Each waiter checks its condition, and then waits on the other futex.
       return wake(std::numeric_limits<int>::max(), ~0u);
     default:
-      return thread.Unsupported(absl::StrCat("futex operation ", operation),
-                                ENOSYS);
+      return thread.FailAsUnsupported(
+          absl::StrCat("futex operation ", operation), ENOSYS);
   }
 }
 

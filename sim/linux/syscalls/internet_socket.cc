@@ -26,9 +26,10 @@ std::string SocketAddress(const Endpoint& endpoint) {
 }
 
 std::vector<SocketSummary> ListSockets(Kernel& kernel, int type) {
-  kernel.files().RemoveClosed();
+  kernel.virtual_files().RemoveClosed();
   std::vector<SocketSummary> all;
-  for (const InternetSocket* socket : kernel.files().All<InternetSocket>()) {
+  for (const InternetSocket* socket :
+       kernel.virtual_files().All<InternetSocket>()) {
     if (socket->type() != type || socket->local().port == 0 ||
         socket->IsIpv6Only() ||
         (type == SOCK_STREAM && socket->state() == TCP_CLOSE)) {
@@ -45,10 +46,10 @@ InternetSocket::InternetSocket(Kernel* kernel, int family, int type)
              type == SOCK_STREAM ? IPPROTO_TCP : IPPROTO_UDP) {}
 
 bool InternetSocket::IsIpv6Only() const {
-  return Option(IPPROTO_IPV6, IPV6_V6ONLY) != 0;
+  return IntOption(IPPROTO_IPV6, IPV6_V6ONLY) != 0;
 }
 
-std::string InternetSocket::NameOf(const Endpoint& endpoint) const {
+std::string InternetSocket::SockaddrBytesOf(const Endpoint& endpoint) const {
   if (family() == AF_INET) return SocketAddress(endpoint);
   sockaddr_in6 name{};
   name.sin6_family = AF_INET6;
@@ -83,9 +84,10 @@ std::int64_t InternetSocket::ReadDestination(Thread& thread,
 
 bool InternetSocket::ConflictsWith(Endpoint wanted,
                                    const InternetSocket& other) const {
-  if (!Overlap(other.bound_, wanted)) return false;
+  if (!EndpointsOverlap(other.bound_endpoint_, wanted)) return false;
   if (!IsIpv6Only() && !other.IsIpv6Only()) return true;
-  return family() == other.family() && wanted.address == other.bound_.address;
+  return family() == other.family() &&
+         wanted.address == other.bound_endpoint_.address;
 }
 
 Outcome InternetSocket::Bind(Thread& thread) {
@@ -103,7 +105,7 @@ Outcome InternetSocket::Bind(Thread& thread) {
   }
   if (local_.port != 0) return -EINVAL;
   if (!kernel_.network().IsLocal(wanted.address) &&
-      Option(IPPROTO_IP, IP_FREEBIND) == 0) {
+      IntOption(IPPROTO_IP, IP_FREEBIND) == 0) {
     return thread.Refuse("bind to " + AddressText(wanted.address) +
                              ", which is not the node's address",
                          EADDRNOTAVAIL);
@@ -115,9 +117,9 @@ bool InternetSocket::BindTo(Endpoint wanted) {
   constexpr int kMaxPortAttempts = 30'000;
   const bool chooses = wanted.port == 0;
   for (int i = 0; i < (chooses ? kMaxPortAttempts : 1); ++i) {
-    if (chooses) wanted.port = kernel_.network().NextPort();
+    if (chooses) wanted.port = kernel_.network().NextEphemeralPort();
     if (IsAddressInUse(wanted)) continue;
-    local_ = bound_ = wanted;
+    local_ = bound_endpoint_ = wanted;
     serving_port_ = chooses ? std::uint16_t{0} : wanted.port;
     OnBound();
     return true;
@@ -127,8 +129,8 @@ bool InternetSocket::BindTo(Endpoint wanted) {
 
 bool InternetSocket::BothHaveOption(int option,
                                     const InternetSocket& other) const {
-  return Option(SOL_SOCKET, option) != 0 &&
-         other.Option(SOL_SOCKET, option) != 0;
+  return IntOption(SOL_SOCKET, option) != 0 &&
+         other.IntOption(SOL_SOCKET, option) != 0;
 }
 
 }  // namespace wringer::sim::guest

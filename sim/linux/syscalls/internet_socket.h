@@ -32,8 +32,10 @@ std::vector<SocketSummary> ListSockets(Kernel& kernel, int type);
 class InternetSocket : public Socket {
  public:
   Outcome Bind(Thread& thread) final;
-  std::string LocalName() const final { return NameOf(local_); }
-  std::string PeerName() const final { return peer() ? NameOf(*peer()) : ""; }
+  std::string LocalName() const final { return SockaddrBytesOf(local_); }
+  std::string PeerName() const final {
+    return peer() ? SockaddrBytesOf(*peer()) : "";
+  }
 
   const Endpoint& local() const { return local_; }
   // The port that the program has chosen for this socket, or on which it has
@@ -49,7 +51,7 @@ class InternetSocket : public Socket {
   InternetSocket(Kernel* kernel, int family, int type);
 
   // The bytes of a sockaddr of the socket's family.
-  std::string NameOf(const Endpoint& endpoint) const;
+  std::string SockaddrBytesOf(const Endpoint& endpoint) const;
   // Reads the sockaddr at `address` into `to`. Returns 0, or a negative errno.
   std::int64_t ReadDestination(Thread& thread, std::uint64_t address,
                                Endpoint* to) const;
@@ -67,7 +69,7 @@ class InternetSocket : public Socket {
   bool BothHaveOption(int option, const InternetSocket& other) const;
 
   Endpoint local_;
-  Endpoint bound_;  // like `local_`, but connect does not change it
+  Endpoint bound_endpoint_;  // like `local_`, but connect does not change it
   std::uint16_t serving_port_ = 0;
 };
 

@@ -19,13 +19,13 @@ namespace {
 // TCGETS2. The macro needs a struct that glibc does not define.
 constexpr std::uint32_t kGetTerminalAttributes2 = 0x802c542a;
 
-Outcome PassIoctl(Thread&, const OpenFile&) { return Outcome::Pass(); }
+Outcome PassIoctl(Thread&, const OpenFile&) { return Outcome::PassThrough(); }
 
 Outcome FailIoctl(Thread&, const OpenFile&) { return -ENOTTY; }
 
 Outcome CountQueuedBytes(Thread& thread, const OpenFile& file) {
   const Socket* socket = file.As<Socket>();
-  if (socket == nullptr) return Outcome::Pass();
+  if (socket == nullptr) return Outcome::PassThrough();
   const std::size_t n = std::uint32_t(thread.arg(1)) == FIONREAD
                             ? socket->BytesToRead(file)
                             : socket->BytesUnacknowledged();
@@ -33,7 +33,7 @@ Outcome CountQueuedBytes(Thread& thread, const OpenFile& file) {
 }
 
 Outcome IsAtUrgentMark(Thread& thread, const OpenFile& file) {
-  if (file.As<Socket>() == nullptr) return Outcome::Pass();
+  if (file.As<Socket>() == nullptr) return Outcome::PassThrough();
   return thread.tracee.Write(thread.arg(2), 0) ? 0 : -EFAULT;
 }
 
@@ -116,14 +116,14 @@ struct IoctlRequest {
   const char* text = "";
   // Null if the request is refused with EOPNOTSUPP.
   Outcome (*handler)(Thread&, const OpenFile&) = nullptr;
-  Support support{};
+  SupportStatus support{};
 };
 
-constexpr Support kNoSuchDevice{
+constexpr SupportStatus kNoSuchDevice{
     .note = "Fails with `ENOTTY`: guests have no terminals or block devices."};
-constexpr Support kNoReflinks =
+constexpr SupportStatus kNoReflinks =
     Refused("As on ext4, files cannot share blocks.");
-constexpr Support kNoExtents =
+constexpr SupportStatus kNoExtents =
     Refused("The disk has no extents or inode flags.");
 
 constexpr IoctlRequest kIoctlRequests[] = {

@@ -80,26 +80,26 @@ Outcome Semop(Thread& thread) {
     auto operation = FromBytes<sembuf>(Slice(given).substr(at));
     waits &= (operation.sem_flg & IPC_NOWAIT) == 0;
     operation.sem_flg |= IPC_NOWAIT;
-    std::memcpy(thread.kernel.sandbox().page().scratch + at, &operation,
+    std::memcpy(thread.kernel.sandbox().shared_page().scratch + at, &operation,
                 sizeof operation);
   }
   const std::int64_t result = thread.tracee.RunOtherSyscall(
       SYS_semop, {thread.arg(0), kScratchAddress, count});
-  if (result == 0) thread.kernel.WakeAll(Change::kUnlock);
-  if (result == -EINVAL && thread.call.begun) return -EIDRM;
+  if (result == 0) thread.kernel.WakeAll(WakeEvent::kResourceReleased);
+  if (result == -EINVAL && thread.call.one_time_work_done) return -EIDRM;
   if (result != -EAGAIN || !waits) return result;
-  thread.call.begun = true;
+  thread.call.one_time_work_done = true;
   if (thread.call.number == SYS_semtimedop && thread.arg(3) != 0) {
     thread.SetTimeout(ToNanos(thread.tracee.Read<timespec>(thread.arg(3))));
   }
-  if (thread.Expired()) return -EAGAIN;
+  if (thread.DeadlineExpired()) return -EAGAIN;
   if (thread.HasSignal()) return -EINTR;  // even with SA_RESTART
-  return thread.BlockUntil(Change::kUnlock);
+  return thread.BlockUntil(WakeEvent::kResourceReleased);
 }
 
 Outcome Semctl(Thread& thread) {
-  thread.kernel.WakeAll(Change::kUnlock);
-  return Outcome::Pass();
+  thread.kernel.WakeAll(WakeEvent::kResourceReleased);
+  return Outcome::PassThrough();
 }
 
 void AddRefusedSyscalls(SyscallTable* table) {
@@ -113,7 +113,8 @@ void AddRefusedSyscalls(SyscallTable* table) {
                  SYS_keyctl, SYS_kcmp, SYS_seccomp, kLandlockCreateRuleset,
                  kLandlockCreateRuleset + 1, kLandlockCreateRuleset + 2},
                 "An optional feature of the kernel or the CPU.");
-  table->Refuse({SYS_sched_getattr, SYS_sched_setattr}, kHasOlderAlternative);
+  table->Refuse({SYS_sched_getattr, SYS_sched_setattr},
+                kHasOlderAlternativeNote);
   table->Refuse(
       {SYS_uselib, SYS_ustat, SYS_sysfs, SYS__sysctl, SYS_create_module,
        SYS_get_kernel_syms, SYS_query_module, SYS_nfsservctl, SYS_getpmsg,
@@ -145,11 +146,12 @@ void AddMachineSyscalls(SyscallTable* table) {
       {SYS_mlock, SYS_mlock2, SYS_munlock, SYS_mlockall, SYS_munlockall},
       "The machine never swaps.");
   table->LeaveUntrapped({SYS_brk, SYS_munmap, SYS_mremap, SYS_madvise});
-  table->Pass({SYS_uname, SYS_membarrier, SYS_shmget, SYS_shmat, SYS_shmdt,
-               SYS_sched_getscheduler, SYS_sched_getparam,
-               SYS_sched_get_priority_min, SYS_sched_get_priority_max});
-  table->Pass({SYS_shmctl}, Partial("`IPC_STAT` reports the host's times."));
-  table->Pass({SYS_semget});
+  table->PassThrough({SYS_uname, SYS_membarrier, SYS_shmget, SYS_shmat,
+                      SYS_shmdt, SYS_sched_getscheduler, SYS_sched_getparam,
+                      SYS_sched_get_priority_min, SYS_sched_get_priority_max});
+  table->PassThrough({SYS_shmctl},
+                     Partial("`IPC_STAT` reports the host's times."));
+  table->PassThrough({SYS_semget});
   table->Handle({SYS_semop, SYS_semtimedop}, Semop,
                 Partial("Waiters are served in no fixed order, and can miss a "
                         "value that lasts only briefly. `IPC_NOWAIT` on one "

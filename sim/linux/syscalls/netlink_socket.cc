@@ -214,7 +214,7 @@ class NetlinkSocket final : public Socket {
     return replies_.empty() ? 0 : replies_.front().size();
   }
 
-  Outcome Write(Thread& thread, OpenFile&, const Transfer& from) override {
+  Outcome Write(Thread& thread, OpenFile&, const IoTransfer& from) override {
     if (from.size > TcpConnection::kBufferBytes) return -EMSGSIZE;
     const std::string bytes = from.Gather(thread, 0, from.size);
     if (bytes.size() < from.size) return -EFAULT;
@@ -237,7 +237,8 @@ class NetlinkSocket final : public Socket {
     return std::int64_t(bytes.size());
   }
 
-  Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override {
+  Outcome Read(Thread& thread, OpenFile& file,
+               const IoTransfer& into) override {
     if (replies_.empty()) return file.Wait(thread, POLLIN, into.flags);
     const std::uint64_t size = replies_.front().size();
     if (!into.Scatter(thread, 0, replies_.front())) return -EFAULT;

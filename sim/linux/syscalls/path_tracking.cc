@@ -81,12 +81,13 @@ void NoteHostPath(const Thread& thread, StringSet HostUsage::* part,
                   const std::string& path) {
   std::string guest_path = thread.kernel.sandbox().GuestPathOf(path);
   if (guest_path.empty()) return;
-  (thread.kernel.run().audit.host_usage().*part).insert(std::move(guest_path));
+  (thread.kernel.shared_state().audit.host_usage().*part)
+      .insert(std::move(guest_path));
 }
 
 void NoteHostFile(const Thread& thread, StringSet HostUsage::* part,
                   const std::string& path, const struct stat& status) {
-  HostUsage& use = thread.kernel.run().audit.host_usage();
+  HostUsage& use = thread.kernel.shared_state().audit.host_usage();
   std::string guest_path = thread.kernel.sandbox().GuestPathOf(path);
   if (guest_path.empty() || (use.*part).contains(guest_path)) return;
   struct stat on_host;
@@ -100,7 +101,7 @@ void TrackPath(Thread& thread) {
   using enum PathArgument::Form;
   using enum PathArgument::Use;
   Sandbox& sandbox = thread.kernel.sandbox();
-  const bool audited = thread.kernel.run().audited;
+  const bool audited = thread.kernel.shared_state().audited;
   if (!audited && sandbox.container() == nullptr) return;
   const auto call = std::ranges::find(kPathArguments, thread.call.number,
                                       &PathArgument::number);
@@ -123,7 +124,7 @@ void TrackPath(Thread& thread) {
         path.empty() ? base : absl::StrCat(base == "/" ? "" : base, "/", path);
   }
   if (pins) sandbox.PinInode(path);
-  if (audited) NoteHostPath(thread, &HostUsage::looked_up, path);
+  if (audited) NoteHostPath(thread, &HostUsage::looked_up_paths, path);
 }
 
 }  // namespace wringer::sim::guest

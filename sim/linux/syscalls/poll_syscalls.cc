@@ -14,14 +14,14 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr std::uint64_t kMaxPolled = 1 << 20;
+constexpr std::uint64_t kMaxPolledDescriptors = 1 << 20;
 
 Nanos MillisecondTimeout(int milliseconds) {
   return milliseconds < 0 ? kNever : milliseconds * kMillisecond;
 }
 
 template <typename Time>
-Nanos TimeoutAt(const Thread& thread, std::uint64_t address) {
+Nanos ReadTimeoutArgument(const Thread& thread, std::uint64_t address) {
   return address == 0 ? kNever : ToNanos(thread.tracee.Read<Time>(address));
 }
 
@@ -31,18 +31,18 @@ Outcome AwaitAny(Thread& thread, std::vector<Thread::PolledDescriptor> awaited,
   thread.SetTimeout(timeout == 0 ? PollingBackoff(thread.idle_syscalls)
                                  : timeout);
   if (thread.HasSignal()) return thread.Interrupt(false);
-  if (thread.Expired()) {
-    thread.call.idle = timeout == 0;
+  if (thread.DeadlineExpired()) {
+    thread.call.did_no_work = timeout == 0;
     return 0;
   }
-  thread.awaited = std::move(awaited);
+  thread.awaited_descriptors = std::move(awaited);
   return Outcome::Block();
 }
 
 // Sets `revents` of the guest's entries, and returns the copies of those
 // without any.
-std::vector<Thread::PolledDescriptor> PollCopies(const Thread& thread,
-                                                 std::vector<pollfd>* entries) {
+std::vector<Thread::PolledDescriptor> PollGuestDescriptors(
+    const Thread& thread, std::vector<pollfd>* entries) {
   std::vector<Descriptor> copies;
   std::vector<pollfd> ours;
   for (const pollfd& entry : *entries) {
@@ -64,13 +64,14 @@ std::vector<Thread::PolledDescriptor> PollCopies(const Thread& thread,
 
 Outcome Poll(Thread& thread) {
   const auto count = std::uint32_t(thread.arg(1));
-  if (count > kMaxPolled) return -EINVAL;
+  if (count > kMaxPolledDescriptors) return -EINVAL;
   std::vector<pollfd> entries(count);
   const std::size_t size = count * sizeof(pollfd);
   const std::string bytes = thread.tracee.ReadBytes(thread.arg(0), size);
   if (bytes.size() != size) return -EFAULT;
   bytes.copy(reinterpret_cast<char*>(entries.data()), size);
-  std::vector<Thread::PolledDescriptor> quiet = PollCopies(thread, &entries);
+  std::vector<Thread::PolledDescriptor> quiet =
+      PollGuestDescriptors(thread, &entries);
   thread.tracee.WriteBytes(thread.arg(0),
                            {reinterpret_cast<char*>(entries.data()), size});
   const auto ready = std::count_if(entries.begin(), entries.end(),
@@ -80,9 +81,9 @@ Outcome Poll(Thread& thread) {
     return AwaitAny(thread, std::move(quiet),
                     MillisecondTimeout(thread.int_arg(2)));
   }
-  thread.call.signal_mask = thread.arg(3);
+  thread.call.signal_mask_address = thread.arg(3);
   return AwaitAny(thread, std::move(quiet),
-                  TimeoutAt<timespec>(thread, thread.arg(2)));
+                  ReadTimeoutArgument<timespec>(thread, thread.arg(2)));
 }
 
 // The three sets of select, as bytes: for reading, writing and exceptions.
@@ -135,18 +136,19 @@ class SelectSets {
 };
 
 Outcome Select(Thread& thread) {
-  if (std::uint32_t(thread.arg(0)) > kMaxPolled) return -EINVAL;
+  if (std::uint32_t(thread.arg(0)) > kMaxPolledDescriptors) return -EINVAL;
   const bool plain = thread.call.number == SYS_select;
   const std::uint64_t timeout_at = thread.arg(4);
-  const Nanos timeout = plain ? TimeoutAt<timeval>(thread, timeout_at)
-                              : TimeoutAt<timespec>(thread, timeout_at);
+  const Nanos timeout = plain
+                            ? ReadTimeoutArgument<timeval>(thread, timeout_at)
+                            : ReadTimeoutArgument<timespec>(thread, timeout_at);
   SelectSets sets(thread);
   std::vector<Thread::PolledDescriptor> quiet =
-      PollCopies(thread, &sets.entries);
+      PollGuestDescriptors(thread, &sets.entries);
   Outcome outcome = sets.MarkReady();
   if (outcome.result == 0) {
     if (!plain) {
-      thread.call.signal_mask =
+      thread.call.signal_mask_address =
           thread.tracee.Read<std::uint64_t>(thread.arg(5));
     }
     outcome = AwaitAny(thread, std::move(quiet), timeout);
@@ -163,10 +165,10 @@ Outcome Select(Thread& thread) {
 Outcome EpollWait(Thread& thread) {
   Descriptor epoll = CopyDescriptor(thread.process.pidfd, thread.int_arg(0));
   if (!epoll.valid() || thread.int_arg(2) <= 0 || epoll.Poll(POLLIN) != 0) {
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   }
   if (thread.call.number == SYS_epoll_pwait) {
-    thread.call.signal_mask = thread.arg(4);
+    thread.call.signal_mask_address = thread.arg(4);
   }
   std::vector<Thread::PolledDescriptor> awaited;
   awaited.push_back({std::move(epoll), POLLIN});
@@ -180,9 +182,9 @@ void AddPollSyscalls(SyscallTable* table) {
   table->Handle({SYS_poll, SYS_ppoll}, Poll);
   table->Handle({SYS_select, SYS_pselect6}, Select);
   table->Handle({SYS_epoll_wait, SYS_epoll_pwait}, EpollWait);
-  table->Pass({SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl, SYS_eventfd,
-               SYS_eventfd2});
-  table->Refuse({SYS_epoll_pwait2}, kHasOlderAlternative);
+  table->PassThrough({SYS_epoll_create, SYS_epoll_create1, SYS_epoll_ctl,
+                      SYS_eventfd, SYS_eventfd2});
+  table->Refuse({SYS_epoll_pwait2}, kHasOlderAlternativeNote);
   table->Refuse({SYS_io_uring_setup, SYS_io_uring_enter, SYS_io_uring_register},
                 "There is no io_uring. Most programs fall back to epoll, AIO "
                 "or threads.");

@@ -15,7 +15,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr Support kNeedsPrivileges{
+constexpr SupportStatus kNeedsPrivileges{
     .note = "Fails with `EPERM`, because it needs privileges."};
 
 Outcome Deny(Thread& thread, int error = EPERM) {
@@ -25,7 +25,7 @@ Outcome Deny(Thread& thread, int error = EPERM) {
 }
 
 Outcome Setuid(Thread& thread) {
-  return DenyUnmappedIds(thread, thread.tracee.Run());
+  return DenyUnmappedIds(thread, thread.tracee.RunSyscall());
 }
 
 // Anybody may read the state of the clock. It is that of a synchronized one.
@@ -46,7 +46,7 @@ Outcome Adjtimex(Thread& thread) {
 
 Outcome Unshare(Thread& thread) {
   constexpr std::uint64_t kHarmless = CLONE_FS | CLONE_SYSVSEM;
-  if ((thread.arg(0) & ~kHarmless) == 0) return Outcome::Pass();
+  if ((thread.arg(0) & ~kHarmless) == 0) return Outcome::PassThrough();
   return thread.Refuse("unshare of namespaces or descriptors", EPERM);
 }
 
@@ -128,7 +128,7 @@ void AddPrivilegedSyscalls(SyscallTable* table) {
   table->Handle({SYS_setuid, SYS_setgid, SYS_setreuid, SYS_setregid,
                  SYS_setresuid, SYS_setresgid, SYS_setgroups},
                 Setuid);
-  table->Pass({SYS_setfsuid, SYS_setfsgid, SYS_capget, SYS_capset});
+  table->PassThrough({SYS_setfsuid, SYS_setfsgid, SYS_capget, SYS_capset});
   table->Handle({SYS_adjtimex, SYS_clock_adjtime}, Adjtimex,
                 Partial("Always reports a synchronized clock, even during a "
                         "clock fault."));
@@ -138,7 +138,7 @@ void AddPrivilegedSyscalls(SyscallTable* table) {
   table->Handle({SYS_getpriority, SYS_setpriority}, GetpriorityOrSetpriority,
                 Partial("The nice value is stored and inherited, but the seed "
                         "determines the schedule."));
-  constexpr Support kNoPriorities = Ignored(
+  constexpr SupportStatus kNoPriorities = Ignored(
       "The seed determines the schedule. Raising a priority needs privileges, "
       "and "
       "fails.");

@@ -118,7 +118,7 @@ class ProcessFiles {
 
  private:
   std::string ReadRealFile(Slice name) const {
-    return reader_.kernel.sandbox().Read(RealProcPath(entry_, name));
+    return reader_.kernel.sandbox().ReadFile(RealProcPath(entry_, name));
   }
 
   static std::string FilterLines(const std::string& text,
@@ -196,8 +196,8 @@ class ProcessFiles {
                         "VmPeak:\t%2$8d kB\nVmSize:\t%2$8d kB\n"
                         "VmHWM:\t%3$8d kB\nVmRSS:\t%3$8d kB\n"
                         "VmSwap:\t       0 kB\n",
-                        owner.users[1], kReportedVirtualBytes >> 10,
-                        kReportedResidentBytes >> 10, owner.groups[1]),
+                        owner.user_ids[1], kReportedVirtualBytes >> 10,
+                        kReportedResidentBytes >> 10, owner.group_ids[1]),
         FilterLines(real,
                     {"Threads:", "SigPnd:", "ShdPnd:", "SigBlk:", "SigIgn:",
                      "SigCgt:", "CapInh:", "CapPrm:", "CapEff:"}),
@@ -248,14 +248,14 @@ bool IsPassedThrough(Slice name) {
 }
 
 // Makes the thread's call open an unnamed file with this text.
-Outcome OpenText(Thread& thread, const std::string& text, int flags) {
+Outcome OpenGeneratedFile(Thread& thread, const std::string& text, int flags) {
   const std::string path = absl::StrCat(kExchangeDirectory, "/generated");
   const Sandbox& sandbox = thread.kernel.sandbox();
   sandbox.Remove(path);  // a guest may have taken the name
   const Descriptor file = sandbox.Open(path, O_WRONLY | O_CREAT | O_EXCL, 0666);
   if (::write(file.get(), text.data(), text.size()) != ssize_t(text.size()))
     return -ENOMEM;
-  std::strcpy(sandbox.page().scratch, path.c_str());
+  std::strcpy(sandbox.shared_page().scratch, path.c_str());
   const std::int64_t result = thread.tracee.RunOtherSyscall(
       SYS_openat,
       {std::uint64_t(AT_FDCWD), kScratchAddress,
@@ -280,7 +280,8 @@ std::optional<Outcome> OpenProcFile(Thread& thread, const std::string& path,
     }
     if (writes) return deny_write();
     const std::optional<std::string> text = GenerateSystemFile(kernel, path);
-    return text ? std::optional(OpenText(thread, *text, flags)) : std::nullopt;
+    return text ? std::optional(OpenGeneratedFile(thread, *text, flags))
+                : std::nullopt;
   }
   const auto exists = [&](Slice name) {
     return kernel.sandbox().Stat(RealProcPath(*entry, name)).has_value();
@@ -296,10 +297,10 @@ std::optional<Outcome> OpenProcFile(Thread& thread, const std::string& path,
     const std::string shared = "/proc/" + entry->name;
     text = GenerateSystemFile(kernel, shared);
     if (!text && kernel.sandbox().Stat(shared)) {
-      text = kernel.sandbox().Read(shared);
+      text = kernel.sandbox().ReadFile(shared);
     }
   }
-  if (text) return OpenText(thread, *text, flags);
+  if (text) return OpenGeneratedFile(thread, *text, flags);
   return thread.Refuse(absl::StrCat("/proc/PID/", entry->name), ENOENT);
 }
 

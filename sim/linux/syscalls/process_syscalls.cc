@@ -26,12 +26,13 @@ constexpr std::uint64_t kUnsupportedCloneFlags = CLONE_UNTRACED | CLONE_PARENT |
 
 Outcome Clone(Thread& thread) {
   // After a vfork, the child has now executed a program or ended.
-  if (thread.call.begun) return thread.tracee.Run();
+  if (thread.call.one_time_work_done) return thread.tracee.RunSyscall();
   const std::uint64_t flags = thread.call.number == SYS_clone   ? thread.arg(0)
                               : thread.call.number == SYS_vfork ? CLONE_VFORK
                                                                 : 0;
   if ((flags & kUnsupportedCloneFlags) != 0) {
-    return thread.Unsupported("clone with namespaces or another parent", EPERM);
+    return thread.FailAsUnsupported("clone with namespaces or another parent",
+                                    EPERM);
   }
   const std::optional<pid_t> id = thread.tracee.RunUntilChild();
   if (!id) return thread.tracee.result();
@@ -42,9 +43,9 @@ Outcome Clone(Thread& thread) {
   child.nice = thread.nice;
   if ((flags & CLONE_CHILD_CLEARTID) != 0)
     child.clear_child_tid = thread.arg(cpu::kChildTidArgument);
-  if ((flags & CLONE_VFORK) == 0) return thread.tracee.Run();
+  if ((flags & CLONE_VFORK) == 0) return thread.tracee.RunSyscall();
   child.process.vfork_parent = &thread;
-  thread.call.begun = true;
+  thread.call.one_time_work_done = true;
   return Outcome::Block();
 }
 
@@ -100,12 +101,13 @@ Outcome Execve(Thread& thread) {
   const std::string program = std::exchange(process.exec_target, "");
   if (result != 0 && !program.empty()) {
     // This process has no code that could handle the error.
-    kernel.run().on_line({.command = process.origin,
-                          .at = kernel.runtime()->busy_until(),
-                          .is_stderr = true,
-                          .text = absl::StrCat("cannot execute \"", program,
-                                               "\" or its interpreter: ",
-                                               std::strerror(int(-result)))});
+    kernel.shared_state().on_line(
+        {.command = process.ancestor_command,
+         .at = kernel.runtime()->busy_until(),
+         .is_stderr = true,
+         .text = absl::StrCat(
+             "cannot execute \"", program,
+             "\" or its interpreter: ", std::strerror(int(-result)))});
     kernel.Signal(process, SIGKILL);
     return 0;
   }
@@ -148,7 +150,7 @@ Outcome Execve(Thread& thread) {
   if (process.vfork_parent != nullptr) {
     kernel.Wake(*std::exchange(process.vfork_parent, nullptr));
   }
-  kernel.WakeAll(Change::kUnlock);
+  kernel.WakeAll(WakeEvent::kResourceReleased);
   kernel.WakeWaitersOfDeadOwners();
   return 0;
 }
@@ -156,7 +158,7 @@ Outcome Execve(Thread& thread) {
 // The real kernel would wake only a real futex for pthread_join.
 Outcome Exit(Thread& thread) {
   Process& process = thread.process;
-  if (process.threads.size() == 1) return Outcome::Pass();
+  if (process.threads.size() == 1) return Outcome::PassThrough();
   Kernel& kernel = thread.kernel;
   const std::uint64_t joined = std::exchange(thread.clear_child_tid, 0);
   if (thread.tracee.Write(joined, std::uint32_t{0})) {
@@ -174,7 +176,7 @@ Outcome Exit(Thread& thread) {
   // So that thread stays until it is the last.
   Thread& first = *process.threads.front();
   if (&thread == &first) return Outcome::Block();
-  thread.tracee.Run();
+  thread.tracee.RunSyscall();
   thread.tracee.Reap();
   kernel.RetireThread(thread);
   kernel.WakeWaitersOfDeadOwners();
@@ -199,7 +201,7 @@ Outcome Wait4(Thread& thread) {
     thread.tracee.Write(arguments[is_waitid ? 4 : 3], rusage{});
     return result;
   }
-  return thread.BlockUntil(Change::kSignal);
+  return thread.BlockUntil(WakeEvent::kSignal);
 }
 
 Outcome Prctl(Thread& thread) {
@@ -221,9 +223,9 @@ Outcome Prctl(Thread& thread) {
       return thread.Refuse("prctl(PR_GET_AUXV)", EINVAL);
     case PR_SET_CHILD_SUBREAPER:
       thread.process.is_subreaper = thread.arg(1) != 0;
-      return Outcome::Pass();
+      return Outcome::PassThrough();
     default:
-      return Outcome::Pass();
+      return Outcome::PassThrough();
   }
 }
 
@@ -232,7 +234,7 @@ Outcome Personality(Thread& thread) {
   constexpr int kQuery = -1;
   const int wanted = thread.int_arg(0);
   if (wanted == kQuery || wanted == ADDR_NO_RANDOMIZE) return ADDR_NO_RANDOMIZE;
-  return thread.Unsupported("personality", EPERM);
+  return thread.FailAsUnsupported("personality", EPERM);
 }
 
 }  // namespace
@@ -249,24 +251,26 @@ void AddProcessSyscalls(SyscallTable* table) {
                         "`PR_SET_SECCOMP` and `PR_GET_AUXV` are refused."));
   table->Handle({SYS_set_tid_address}, [](Thread& thread) {
     thread.clear_child_tid = thread.arg(0);
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   });
   table->LeaveUntrapped({SYS_getpid, SYS_gettid, SYS_getuid, SYS_geteuid,
                          SYS_getgid, SYS_getegid, SYS_arch_prctl,
                          SYS_set_robust_list, SYS_umask});
   table->Handle({SYS_exit_group}, [](Thread& thread) {
     NoteExit(thread);
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   });
-  table->Pass({SYS_getppid, SYS_setsid, SYS_getsid, SYS_setpgid, SYS_getpgid,
-               SYS_getpgrp, SYS_getresuid, SYS_getresgid, SYS_get_robust_list});
-  table->Pass({SYS_getrlimit, SYS_setrlimit, SYS_prlimit64},
-              Partial("The limits on stack, open files and core dumps are "
-                      "fixed. The others are inherited from the host. "
-                      "`RLIMIT_NPROC` has no effect if root runs Wringer."));
+  table->PassThrough({SYS_getppid, SYS_setsid, SYS_getsid, SYS_setpgid,
+                      SYS_getpgid, SYS_getpgrp, SYS_getresuid, SYS_getresgid,
+                      SYS_get_robust_list});
+  table->PassThrough(
+      {SYS_getrlimit, SYS_setrlimit, SYS_prlimit64},
+      Partial("The limits on stack, open files and core dumps are "
+              "fixed. The others are inherited from the host. "
+              "`RLIMIT_NPROC` has no effect if root runs Wringer."));
   table->Refuse(
       {SYS_clone3, SYS_pidfd_open, SYS_pidfd_send_signal, SYS_pidfd_getfd},
-      kHasOlderAlternative);
+      kHasOlderAlternativeNote);
   table->Handle({SYS_personality}, Personality,
                 Partial("Changing it is unsupported."));
   table->Refuse({SYS_rseq}, "It would expose the host's scheduling.");

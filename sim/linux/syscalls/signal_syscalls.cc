@@ -24,7 +24,7 @@ static_assert(sizeof(SignalWait) <= sizeof(SharedPage::scratch));
 // Takes a pending signal of `wanted` from the thread. Returns its number, or
 // -EAGAIN.
 std::int64_t TakeSignal(Thread& thread, SignalSet wanted, siginfo_t* info) {
-  char* scratch = thread.kernel.sandbox().page().scratch;
+  char* scratch = thread.kernel.sandbox().shared_page().scratch;
   SignalWait wait{};
   wait.wanted = wanted;
   std::memcpy(scratch, &wait, sizeof wait);
@@ -54,7 +54,8 @@ class SignalFile final : public VirtualFile {
     OnSignal(thread.process);
   }
 
-  Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override {
+  Outcome Read(Thread& thread, OpenFile& file,
+               const IoTransfer& into) override {
     if (into.size < sizeof(signalfd_siginfo)) return -EINVAL;
     owner_ = thread.process.id;
     MakeUnreadable(file);
@@ -98,8 +99,8 @@ Outcome Signalfd(Thread& thread) {
   if (number == -1) {
     const int flags =
         thread.call.number == SYS_signalfd4 ? thread.int_arg(3) : 0;
-    number = thread.kernel.files().Open(thread, std::make_unique<SignalFile>(),
-                                        flags);
+    number = thread.kernel.virtual_files().Open(
+        thread, std::make_unique<SignalFile>(), flags);
     if (number < 0) return number;
   }
   const OpenFile file(thread, int(number));
@@ -119,15 +120,15 @@ Outcome RtSigtimedwait(Thread& thread) {
   if (thread.arg(2) != 0) {
     thread.SetTimeout(ToNanos(thread.tracee.Read<timespec>(thread.arg(2))));
   }
-  if (thread.Expired()) return -EAGAIN;
+  if (thread.DeadlineExpired()) return -EAGAIN;
   if (thread.HasSignal()) return -EINTR;
-  thread.call.awaits = Change::kSignal;
+  thread.call.awaited_event = WakeEvent::kSignal;
   return Outcome::Block();
 }
 
 Outcome RtSigsuspend(Thread& thread) {
   if (thread.call.number == SYS_rt_sigsuspend) {
-    thread.call.signal_mask = thread.arg(0);
+    thread.call.signal_mask_address = thread.arg(0);
   }
   return thread.HasSignal() ? thread.Interrupt(false) : Outcome::Block();
 }
@@ -163,7 +164,7 @@ Outcome Kill(Thread& thread) {
     for (Process* target : targets) thread.kernel.Signal(*target, SIGKILL);
     return 0;
   }
-  const std::int64_t result = thread.tracee.Run();
+  const std::int64_t result = thread.tracee.RunSyscall();
   if (result != 0 || signal == 0) return result;
   const bool to_thread = names_both || number == SYS_tkill;
   for (Process* target : targets) {
@@ -174,12 +175,12 @@ Outcome Kill(Thread& thread) {
 
 // EmulateInstruction may have to restore this action.
 Outcome RtSigaction(Thread& thread) {
-  if (thread.arg(1) == 0) return Outcome::Pass();
+  if (thread.arg(1) == 0) return Outcome::PassThrough();
   const auto action = thread.tracee.Read<SignalAction>(thread.arg(1));
   const bool stays = action.handler > SignalAction::kIgnore &&
                      (action.flags & SA_RESETHAND) == 0;
   thread.process.segv_action = stays ? std::optional(action) : std::nullopt;
-  return Outcome::Pass();
+  return Outcome::PassThrough();
 }
 
 }  // namespace
@@ -196,7 +197,7 @@ void AddSignalSyscalls(SyscallTable* table) {
                 {0, ~0u, SIGTRAP});  // for RecordSigtrapAction
   table->LeaveUntrapped(
       {SYS_rt_sigprocmask, SYS_rt_sigreturn, SYS_sigaltstack});
-  table->Pass({SYS_rt_sigpending});
+  table->PassThrough({SYS_rt_sigpending});
 }
 
 }  // namespace wringer::sim::guest

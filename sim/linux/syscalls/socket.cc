@@ -20,32 +20,37 @@ namespace {
 constexpr std::size_t kMaxOptionBytes = 256;
 constexpr int kDefaultBuffer = int{TcpConnection::kBufferBytes};
 
-constexpr Support kFixedBuffersNote = Ignored("Buffers have a fixed size.");
-constexpr Support kNoTrafficClassesNote =
+constexpr SupportStatus kFixedBuffersNote =
+    Ignored("Buffers have a fixed size.");
+constexpr SupportStatus kNoTrafficClassesNote =
     Ignored("All packets have one priority.");
-constexpr Support kOneNetworkNote =
+constexpr SupportStatus kOneNetworkNote =
     Ignored("All nodes are on one network, without routers or fragmentation.");
-constexpr Support kNoDelaysNote =
+constexpr SupportStatus kNoDelaysNote =
     Ignored("Data and acknowledgements are always sent at once.");
-constexpr Support kNoCongestionNote =
+constexpr SupportStatus kNoCongestionNote =
     Ignored("There is no congestion control.");
-constexpr Support kDefaultTimersNote = Ignored("The Linux default applies.");
-constexpr Support kPlainHandshakeNote =
+constexpr SupportStatus kDefaultTimersNote =
+    Ignored("The Linux default applies.");
+constexpr SupportStatus kPlainHandshakeNote =
     Ignored("Every connection uses the plain handshake.");
-constexpr Support kMulticastSetting = Ignored("Multicast datagrams are lost.");
-constexpr Support kNoIpv6Packets = Ignored("All packets use IPv4.");
-constexpr Support kNoTimestamps = Refused("Packets have no timestamps.");
-constexpr Support kOptimizationNote = Refused("An optional optimization.");
-constexpr Support kPrivilegedOption{
+constexpr SupportStatus kMulticastLostNote =
+    Ignored("Multicast datagrams are lost.");
+constexpr SupportStatus kNoIpv6PacketsNote = Ignored("All packets use IPv4.");
+constexpr SupportStatus kNoTimestampsNote =
+    Refused("Packets have no timestamps.");
+constexpr SupportStatus kOptimizationNote =
+    Refused("An optional optimization.");
+constexpr SupportStatus kPrivilegedOption{
     .note = "Setting it fails with `EPERM`, because that needs privileges."};
-constexpr Support kNoMulticast{Support::Level::kUnsupported,
-                               "There is no multicast."};
+constexpr SupportStatus kNoMulticast{SupportStatus::Level::kUnsupported,
+                                     "There is no multicast."};
 
 struct SocketOption {
   int level = 0;
   int name = 0;
   const char* text = "";
-  Support support{};
+  SupportStatus support{};
   int default_value = 0;
 };
 
@@ -78,9 +83,9 @@ constexpr SocketOption kSocketOptions[] = {
      Ignored("A socket is readable as soon as one byte arrives."), 1},
     {SOL_SOCKET, SO_PASSCRED, "SO_PASSCRED",
      Ignored("It applies only to Unix sockets.")},
-    {SOL_SOCKET, SO_TIMESTAMP, "SO_TIMESTAMP", kNoTimestamps},
-    {SOL_SOCKET, SO_TIMESTAMPNS, "SO_TIMESTAMPNS", kNoTimestamps},
-    {SOL_SOCKET, SO_TIMESTAMPING, "SO_TIMESTAMPING", kNoTimestamps},
+    {SOL_SOCKET, SO_TIMESTAMP, "SO_TIMESTAMP", kNoTimestampsNote},
+    {SOL_SOCKET, SO_TIMESTAMPNS, "SO_TIMESTAMPNS", kNoTimestampsNote},
+    {SOL_SOCKET, SO_TIMESTAMPING, "SO_TIMESTAMPING", kNoTimestampsNote},
     {SOL_SOCKET, SO_ZEROCOPY, "SO_ZEROCOPY", kOptimizationNote},
     {SOL_SOCKET, SO_ATTACH_FILTER, "SO_ATTACH_FILTER",
      Refused("There are no packet filters.")},
@@ -101,29 +106,30 @@ constexpr SocketOption kSocketOptions[] = {
     {IPPROTO_IP, IP_FREEBIND, "IP_FREEBIND", {}},
     {IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, "IP_BIND_ADDRESS_NO_PORT",
      Ignored("`bind` chooses the port at once.")},
-    {IPPROTO_IP, IP_MULTICAST_IF, "IP_MULTICAST_IF", kMulticastSetting},
-    {IPPROTO_IP, IP_MULTICAST_TTL, "IP_MULTICAST_TTL", kMulticastSetting, 1},
-    {IPPROTO_IP, IP_MULTICAST_LOOP, "IP_MULTICAST_LOOP", kMulticastSetting, 1},
-    {IPPROTO_IP, IP_MULTICAST_ALL, "IP_MULTICAST_ALL", kMulticastSetting, 1},
+    {IPPROTO_IP, IP_MULTICAST_IF, "IP_MULTICAST_IF", kMulticastLostNote},
+    {IPPROTO_IP, IP_MULTICAST_TTL, "IP_MULTICAST_TTL", kMulticastLostNote, 1},
+    {IPPROTO_IP, IP_MULTICAST_LOOP, "IP_MULTICAST_LOOP", kMulticastLostNote, 1},
+    {IPPROTO_IP, IP_MULTICAST_ALL, "IP_MULTICAST_ALL", kMulticastLostNote, 1},
     {IPPROTO_IP, IP_ADD_MEMBERSHIP, "IP_ADD_MEMBERSHIP", kNoMulticast},
     {IPPROTO_IP, IP_ADD_SOURCE_MEMBERSHIP, "IP_ADD_SOURCE_MEMBERSHIP",
      kNoMulticast},
     {IPPROTO_IP, MCAST_JOIN_GROUP, "MCAST_JOIN_GROUP", kNoMulticast},
     {IPPROTO_IPV6, IPV6_V6ONLY, "IPV6_V6ONLY", {}},
     {IPPROTO_IPV6, IPV6_RECVPKTINFO, "IPV6_RECVPKTINFO", {}},
-    {IPPROTO_IPV6, IPV6_PKTINFO, "IPV6_PKTINFO", kNoIpv6Packets},
-    {IPPROTO_IPV6, IPV6_TCLASS, "IPV6_TCLASS", kNoIpv6Packets},
-    {IPPROTO_IPV6, IPV6_RECVTCLASS, "IPV6_RECVTCLASS", kNoIpv6Packets},
-    {IPPROTO_IPV6, IPV6_RECVERR, "IPV6_RECVERR", kNoIpv6Packets},
-    {IPPROTO_IPV6, IPV6_MTU_DISCOVER, "IPV6_MTU_DISCOVER", kNoIpv6Packets,
+    {IPPROTO_IPV6, IPV6_PKTINFO, "IPV6_PKTINFO", kNoIpv6PacketsNote},
+    {IPPROTO_IPV6, IPV6_TCLASS, "IPV6_TCLASS", kNoIpv6PacketsNote},
+    {IPPROTO_IPV6, IPV6_RECVTCLASS, "IPV6_RECVTCLASS", kNoIpv6PacketsNote},
+    {IPPROTO_IPV6, IPV6_RECVERR, "IPV6_RECVERR", kNoIpv6PacketsNote},
+    {IPPROTO_IPV6, IPV6_MTU_DISCOVER, "IPV6_MTU_DISCOVER", kNoIpv6PacketsNote,
      IPV6_PMTUDISC_WANT},
-    {IPPROTO_IPV6, IPV6_DONTFRAG, "IPV6_DONTFRAG", kNoIpv6Packets},
-    {IPPROTO_IPV6, IPV6_UNICAST_HOPS, "IPV6_UNICAST_HOPS", kNoIpv6Packets, 64},
-    {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, "IPV6_MULTICAST_HOPS", kNoIpv6Packets,
-     1},
-    {IPPROTO_IPV6, IPV6_MULTICAST_IF, "IPV6_MULTICAST_IF", kNoIpv6Packets},
-    {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, "IPV6_MULTICAST_LOOP", kNoIpv6Packets,
-     1},
+    {IPPROTO_IPV6, IPV6_DONTFRAG, "IPV6_DONTFRAG", kNoIpv6PacketsNote},
+    {IPPROTO_IPV6, IPV6_UNICAST_HOPS, "IPV6_UNICAST_HOPS", kNoIpv6PacketsNote,
+     64},
+    {IPPROTO_IPV6, IPV6_MULTICAST_HOPS, "IPV6_MULTICAST_HOPS",
+     kNoIpv6PacketsNote, 1},
+    {IPPROTO_IPV6, IPV6_MULTICAST_IF, "IPV6_MULTICAST_IF", kNoIpv6PacketsNote},
+    {IPPROTO_IPV6, IPV6_MULTICAST_LOOP, "IPV6_MULTICAST_LOOP",
+     kNoIpv6PacketsNote, 1},
     {IPPROTO_TCP, TCP_KEEPIDLE, "TCP_KEEPIDLE", {}, 7200},
     {IPPROTO_TCP, TCP_KEEPINTVL, "TCP_KEEPINTVL", {}, 75},
     {IPPROTO_TCP, TCP_KEEPCNT, "TCP_KEEPCNT", {}, 9},
@@ -227,10 +233,11 @@ int CheckOptionValue(const NetworkStack& network, int level, int name,
 struct MessageFlag {
   int bit = 0;
   const char* text = "";
-  Support support{};
+  SupportStatus support{};
 };
 
-constexpr Support kNoEffectNote = Ignored("It has no effect on this network.");
+constexpr SupportStatus kNoEffectNote =
+    Ignored("It has no effect on this network.");
 constexpr MessageFlag kMessageFlags[] = {
     {MSG_DONTWAIT, "MSG_DONTWAIT"},
     {MSG_PEEK, "MSG_PEEK"},
@@ -266,11 +273,12 @@ std::optional<Outcome> CheckSocketOption(Thread& thread,
                                       " at level ", thread.int_arg(1)),
                          ENOPROTOOPT);
   }
-  if (option->support.level == Support::Level::kUnsupported) {
-    return thread.Unsupported(absl::StrCat("multicast (", option->text, ")"),
-                              ENODEV);
+  if (option->support.level == SupportStatus::Level::kUnsupported) {
+    return thread.FailAsUnsupported(
+        absl::StrCat("multicast (", option->text, ")"), ENODEV);
   }
-  if (option->support.level != Support::Level::kRefused) return std::nullopt;
+  if (option->support.level != SupportStatus::Level::kRefused)
+    return std::nullopt;
   return thread.Refuse(absl::StrCat("socket option ", option->text),
                        ENOPROTOOPT);
 }
@@ -279,7 +287,7 @@ std::optional<Outcome> CheckSocketOption(Thread& thread,
 std::optional<Outcome> CheckMessageFlags(Thread& thread, int flags) {
   for (const MessageFlag& flag : kMessageFlags) {
     if ((flags & flag.bit) == 0) continue;
-    if (flag.support.level == Support::Level::kRefused) {
+    if (flag.support.level == SupportStatus::Level::kRefused) {
       return thread.Refuse(absl::StrCat("message flag ", flag.text),
                            EOPNOTSUPP);
     }
@@ -326,14 +334,14 @@ bool Socket::HasOptionsOf(int level) const {
   return level == IPPROTO_IP || level == protocol_;
 }
 
-int Socket::Option(int level, int name) const {
+int Socket::IntOption(int level, int name) const {
   const auto found = options_.find({level, name});
   return found == options_.end() ? FindSocketOption(level, name)->default_value
                                  : FromBytes<int>(found->second);
 }
 
-std::optional<std::string> Socket::StateOption(int level, int name,
-                                               const OpenFile&) {
+std::optional<std::string> Socket::ReadStateOption(int level, int name,
+                                                   const OpenFile&) {
   if (level != SOL_SOCKET) return std::nullopt;
   if (name == SO_TYPE) return BytesOf(type_);
   if (name == SO_DOMAIN) return BytesOf(family_);
@@ -363,7 +371,8 @@ Outcome Socket::SetOption(Thread& thread) {
   if (level == IPPROTO_IPV6 && name == IPV6_V6ONLY && IsBound()) return -EINVAL;
   if (level == SOL_SOCKET) {
     // OpenFile::Wait reads the timeouts from the real socket.
-    if (name == SO_RCVTIMEO || name == SO_SNDTIMEO) return Outcome::Pass();
+    if (name == SO_RCVTIMEO || name == SO_SNDTIMEO)
+      return Outcome::PassThrough();
     if (name == SO_SNDBUF || name == SO_RCVBUF) {
       value = BytesOf(
           2 * std::clamp(FromBytes<int>(value), 0, kMaxSocketBufferBytes));
@@ -381,10 +390,10 @@ Outcome Socket::GetOption(Thread& thread, const OpenFile& file) {
   const SocketOption* option = FindSocketOption(level, name);
   if (const auto error = CheckSocketOption(thread, option)) return *error;
   if (level == SOL_SOCKET && (name == SO_RCVTIMEO || name == SO_SNDTIMEO)) {
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   }
   std::string value = BytesOf(option->default_value);
-  if (std::optional<std::string> state = StateOption(level, name, file)) {
+  if (std::optional<std::string> state = ReadStateOption(level, name, file)) {
     value = std::move(*state);
   } else if (const auto set = options_.find({level, name});
              set != options_.end()) {
@@ -412,13 +421,14 @@ std::optional<std::string> Socket::FindControlMessage(Slice control, int level,
   return std::nullopt;
 }
 
-Outcome Socket::Receive(Thread& thread, OpenFile& file, const Transfer& into) {
+Outcome Socket::Receive(Thread& thread, OpenFile& file,
+                        const IoTransfer& into) {
   if (const auto error = CheckMessageFlags(thread, into.flags)) return *error;
   if ((into.flags & MSG_ERRQUEUE) != 0) return -EAGAIN;
   return Read(thread, file, into);
 }
 
-Outcome Socket::Send(Thread& thread, OpenFile& file, const Transfer& from) {
+Outcome Socket::Send(Thread& thread, OpenFile& file, const IoTransfer& from) {
   if (const auto error = CheckMessageFlags(thread, from.flags)) return *error;
   // A control message sets an option for one message.
   const std::string control = from.ReadControl(thread);
@@ -426,7 +436,7 @@ Outcome Socket::Send(Thread& thread, OpenFile& file, const Transfer& from) {
     const auto [level, type] = message.level_and_type;
     const SocketOption* option = FindSocketOption(level, type);
     if (option == nullptr || level == SOL_SOCKET ||
-        option->support.level >= Support::Level::kRefused) {
+        option->support.level >= SupportStatus::Level::kRefused) {
       return thread.Refuse(
           absl::StrCat("control message ", type, " at level ", level), EINVAL);
     }

@@ -27,8 +27,8 @@ class Socket : public VirtualFile {
   Outcome SetOption(Thread& thread);
   Outcome GetOption(Thread& thread, const OpenFile& file);
   // These check the flags and control messages, and then call Read or Write.
-  Outcome Receive(Thread& thread, OpenFile& file, const Transfer& into);
-  Outcome Send(Thread& thread, OpenFile& file, const Transfer& from);
+  Outcome Receive(Thread& thread, OpenFile& file, const IoTransfer& into);
+  Outcome Send(Thread& thread, OpenFile& file, const IoTransfer& from);
 
   // The bytes of a sockaddr. PeerName is empty unless the socket is connected.
   virtual std::string LocalName() const = 0;
@@ -47,10 +47,10 @@ class Socket : public VirtualFile {
   virtual bool IsBound() const { return false; }
   virtual void OnOptionSet() {}
   // The value of an option that reports the socket's state, such as SO_ERROR.
-  virtual std::optional<std::string> StateOption(int level, int name,
-                                                 const OpenFile& file);
+  virtual std::optional<std::string> ReadStateOption(int level, int name,
+                                                     const OpenFile& file);
   // The first int of the option, or its default. REQUIRES: the table has it.
-  int Option(int level, int name) const;
+  int IntOption(int level, int name) const;
   // The data of the control message; nothing if `control` has none of the type.
   static std::optional<std::string> FindControlMessage(Slice control, int level,
                                                        int type);

@@ -19,7 +19,7 @@ namespace {
 Outcome SocketSyscall(Thread& thread) {
   const int family = thread.int_arg(0);
   const int type = thread.int_arg(1) & ~(SOCK_NONBLOCK | SOCK_CLOEXEC);
-  if (family == AF_UNIX) return Outcome::Pass();
+  if (family == AF_UNIX) return Outcome::PassThrough();
   const int protocol = thread.int_arg(2);
   Kernel& kernel = thread.kernel;
   const auto refuse = [&](int error) {
@@ -46,7 +46,8 @@ Outcome SocketSyscall(Thread& thread) {
   } else {
     return refuse(EPROTONOSUPPORT);
   }
-  return kernel.files().Open(thread, std::move(socket), thread.int_arg(1));
+  return kernel.virtual_files().Open(thread, std::move(socket),
+                                     thread.int_arg(1));
 }
 
 // These would make the real kernel tell the host's time.
@@ -66,18 +67,18 @@ bool RaisesLowWaterMark(const Thread& thread) {
 // The real call would sleep while the listener's backlog is full.
 Outcome ConnectUnixSocket(Thread& thread, OpenFile& file) {
   if (!S_ISSOCK(file.status.st_mode) || !file.IsBlocking()) {
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   }
-  const int mode = ::fcntl(file.copy.get(), F_GETFL);
-  ::fcntl(file.copy.get(), F_SETFL, mode | O_NONBLOCK);
-  const std::int64_t result = thread.tracee.Run();
-  ::fcntl(file.copy.get(), F_SETFL, mode);
+  const int mode = ::fcntl(file.descriptor_copy.get(), F_GETFL);
+  ::fcntl(file.descriptor_copy.get(), F_SETFL, mode | O_NONBLOCK);
+  const std::int64_t result = thread.tracee.RunSyscall();
+  ::fcntl(file.descriptor_copy.get(), F_SETFL, mode);
   if (result != -EAGAIN) return result;
   thread.tracee.ReenterSyscall();
   const Outcome outcome = file.Wait(thread, POLLOUT);
   // The socket does not show when the backlog has room.
-  thread.awaited.clear();
-  thread.call.awaits = Change::kUnlock;
+  thread.awaited_descriptors.clear();
+  thread.call.awaited_event = WakeEvent::kResourceReleased;
   return outcome;
 }
 
@@ -87,13 +88,15 @@ Outcome DispatchUnixSocketSyscall(Thread& thread, OpenFile& file) {
       return RunDiskSyscall(thread);
     case SYS_accept:
     case SYS_accept4:
-      if (S_ISSOCK(file.status.st_mode) && file.copy.Poll(POLLIN) == 0) {
+      if (S_ISSOCK(file.status.st_mode) &&
+          file.descriptor_copy.Poll(POLLIN) == 0) {
         return file.Wait(thread, POLLIN);
       }
       [[fallthrough]];
     case SYS_listen:
     case SYS_shutdown:
-      thread.kernel.WakeAll(Change::kUnlock);  // for ConnectUnixSocket
+      thread.kernel.WakeAll(
+          WakeEvent::kResourceReleased);  // for ConnectUnixSocket
       break;
     case SYS_connect:
       if (IsHostSocketAddress(thread, thread.arg(1))) {
@@ -116,7 +119,7 @@ Outcome DispatchUnixSocketSyscall(Thread& thread, OpenFile& file) {
     default:
       break;
   }
-  return Outcome::Pass();
+  return Outcome::PassThrough();
 }
 
 Outcome GetSocketName(Thread& thread, const std::string& name) {
@@ -129,17 +132,18 @@ Outcome DispatchSocketSyscall(Thread& thread) {
   const long number = thread.call.number;
   // A listener that was closed in this turn must have left its port.
   if (number == SYS_bind || number == SYS_listen) {
-    thread.kernel.files().RemoveClosed();
+    thread.kernel.virtual_files().RemoveClosed();
   }
   OpenFile file(thread, thread.int_arg(0));
-  if (file.simulated == nullptr) return DispatchUnixSocketSyscall(thread, file);
+  if (file.virtual_file == nullptr)
+    return DispatchUnixSocketSyscall(thread, file);
   Socket* socket = file.As<Socket>();
   if (socket == nullptr) return -ENOTSOCK;
   switch (number) {
     case SYS_bind:
       return socket->Bind(thread);
     case SYS_listen:
-      thread.kernel.log().NoteListening();
+      thread.kernel.start_log().NoteListening();
       return socket->Listen(file);
     case SYS_connect:
       return socket->Connect(thread, file);
@@ -191,7 +195,7 @@ void AddSocketSyscalls(SyscallTable* table) {
               "its epoll sets and duplicated descriptors."));
   table->Handle({SYS_setsockopt, SYS_getsockopt}, DispatchSocketSyscall,
                 Partial("See [socket options](#socket-options)."));
-  table->Pass({SYS_socketpair});
+  table->PassThrough({SYS_socketpair});
   AddSocketFeatures(table);
 }
 

@@ -23,7 +23,7 @@
 namespace wringer::sim::guest {
 namespace {
 
-constexpr unsigned kOtherDevice = 100;
+constexpr unsigned kForeignDeviceNumber = 100;
 constexpr std::uint64_t kBytesWithoutDisk = std::uint64_t{16} << 30;
 
 struct FileIdentity {
@@ -46,15 +46,15 @@ FileIdentity IdentityOf(Kernel& kernel, const struct stat& status) {
   const int own = kernel.sandbox().NumberOfDevice(status.st_dev);
   const bool in_procfs = kernel.sandbox().IsProcfs(status.st_dev);
   FileIdentity identity{
-      .device = makedev(0, own == 0 ? kOtherDevice : unsigned(own)),
+      .device = makedev(0, own == 0 ? kForeignDeviceNumber : unsigned(own)),
       .inode = in_procfs  ? 1
                : own != 0 ? status.st_ino  // a new tmpfs counts from 1
                           : kernel.InodeNumber(KeyOf(status)),
       .modified = ToTimespec(kernel.started_at())};
-  const DataDirectory* data = kernel.data();
+  const DataDirectory* data = kernel.data_directory();
   if (const MirrorFile* file = data == nullptr ? nullptr : data->Find(status)) {
     identity.modified = ToTimespec(data->ModifiedAt(*file));
-    if (const std::optional<FileBirth> origin = data->BirthOf(*file)) {
+    if (const std::optional<FileOrigin> origin = data->OriginOf(*file)) {
       identity.inode = origin->inode;
       identity.created = ToTimespec(origin->created);
     }
@@ -98,8 +98,8 @@ void NormaliseSizes(mode_t mode, auto& size, auto& blocks, auto& block_size) {
 void SetOwner(const Thread& thread, const FileIdentity& identity, auto& user,
               auto& group) {
   const bool in_container = thread.kernel.sandbox().container() != nullptr;
-  user = in_container ? thread.process.users[1] : identity.owner;
-  group = in_container ? thread.process.groups[1] : identity.owner;
+  user = in_container ? thread.process.user_ids[1] : identity.owner;
+  group = in_container ? thread.process.group_ids[1] : identity.owner;
 }
 
 Outcome Stat(Thread& thread) {
@@ -202,7 +202,7 @@ ExplicitFileTimes* UpdateChangeTime(Kernel& kernel,
 // The disk keeps the time of a file for as long as that has a name.
 void SetModified(Kernel& kernel, const struct stat& status, timespec time,
                  ExplicitFileTimes* assigned) {
-  DataDirectory* const data = kernel.data();
+  DataDirectory* const data = kernel.data_directory();
   const MirrorFile* const file = data == nullptr ? nullptr : data->Find(status);
   if (file != nullptr && status.st_nlink > 0) {
     data->SetModified(*file, ToNanos(time));
@@ -215,7 +215,8 @@ void SetModified(Kernel& kernel, const struct stat& status, timespec time,
 // Some servers use the change time of a file as the heartbeat of a worker.
 Outcome Chmod(Thread& thread) {
   Outcome outcome = RunDiskSyscall(thread);
-  if (outcome.kind == Outcome::Kind::kPass) outcome = thread.tracee.Run();
+  if (outcome.kind == Outcome::Kind::kPassThrough)
+    outcome = thread.tracee.RunSyscall();
   if (outcome.blocks() || outcome.result != 0) return outcome;
   const long number = thread.call.number;
   UpdateChangeTime(
@@ -237,7 +238,7 @@ Outcome Utimensat(Thread& thread) {
   const int folder = has_dirfd ? thread.int_arg(0) : AT_FDCWD;
   const std::uint64_t path = thread.arg(has_dirfd ? 1 : 0);
   const std::uint64_t times = thread.arg(has_dirfd ? 2 : 1);
-  if (const std::int64_t result = thread.tracee.Run(); result != 0) {
+  if (const std::int64_t result = thread.tracee.RunSyscall(); result != 0) {
     return result;
   }
   const bool follows =
@@ -260,9 +261,9 @@ Outcome Utimensat(Thread& thread) {
 
 // Every file system looks like the node's disk.
 Outcome Statfs(Thread& thread) {
-  const std::int64_t result = thread.tracee.Run();
+  const std::int64_t result = thread.tracee.RunSyscall();
   if (result != 0) return result;
-  const DataDirectory* data = thread.kernel.data();
+  const DataDirectory* data = thread.kernel.data_directory();
   const std::uint64_t all =
       data == nullptr ? kBytesWithoutDisk : data->TotalBytes();
   struct statfs facts{};
@@ -287,7 +288,7 @@ off_t ListingPosition(Slice name) {
 // entries are listed by the hash of their name. The real descriptor keeps the
 // last hash, which stays valid if files are removed between two calls.
 Outcome ListInFixedOrder(Thread& thread, const OpenFile& folder) {
-  const int directory = folder.copy.get();
+  const int directory = folder.descriptor_copy.get();
   off_t position = ::lseek(directory, 0, SEEK_CUR);
   if (position < 0) return -errno;
   if (position == kEndOfListing) return 0;
@@ -300,7 +301,7 @@ Outcome ListInFixedOrder(Thread& thread, const OpenFile& folder) {
     if (next > position) left.emplace(next, entry->d_name);
   }
   ::closedir(real);
-  NoteHostFile(thread, &HostUsage::listed,
+  NoteHostFile(thread, &HostUsage::listed_directories,
                GuestPath(thread, thread.int_arg(0), ""), folder.status);
   std::string bytes;
   for (; !left.empty(); left.erase(left.begin())) {
@@ -322,7 +323,7 @@ Outcome ListInFixedOrder(Thread& thread, const OpenFile& folder) {
   if (!thread.tracee.WriteBytes(thread.arg(1), bytes)) return -EFAULT;
   if (::lseek(directory, left.empty() ? kEndOfListing : position, SEEK_SET) <
       0) {
-    return thread.Unsupported("a non-seekable directory", errno);
+    return thread.FailAsUnsupported("a non-seekable directory", errno);
   }
   return std::int64_t(bytes.size());
 }
@@ -333,7 +334,7 @@ Outcome Getdents64(Thread& thread) {
       thread.kernel.sandbox().NumberOfDevice(folder.status.st_dev) == 0) {
     return ListInFixedOrder(thread, folder);
   }
-  const std::int64_t size = thread.tracee.Run();
+  const std::int64_t size = thread.tracee.RunSyscall();
   struct stat listed = folder.status;
   for (std::int64_t at = 0; at < size;) {
     const std::uint64_t entry = thread.arg(1) + std::uint64_t(at);
@@ -386,10 +387,10 @@ void TouchAfterTruncate(Kernel& kernel, const std::string& path) {
 
 void NoteWrite(Kernel& kernel, const OpenFile& file) {
   if (!file.valid() || !S_ISREG(file.status.st_mode) ||
-      (::fcntl(file.copy.get(), F_GETFL) & O_ACCMODE) == O_RDONLY) {
+      (::fcntl(file.descriptor_copy.get(), F_GETFL) & O_ACCMODE) == O_RDONLY) {
     return;
   }
-  const DataDirectory* const data = kernel.data();
+  const DataDirectory* const data = kernel.data_directory();
   if (data != nullptr && file.status.st_nlink > 0 &&
       data->Find(file.status) != nullptr) {
     // The disk keeps the time, even if the file had no name before.
@@ -403,7 +404,7 @@ void NoteWrite(Kernel& kernel, const OpenFile& file) {
 }
 
 void AddStatSyscalls(SyscallTable* table) {
-  constexpr Support kSimulatedTimes = Partial(
+  constexpr SupportStatus kSimulatedTimes = Partial(
       "Outside the disk, as in `/tmp`, writes through a mapping and changes of "
       "a directory's entries do not update the modification time. "
       "The change time is updated with it, and by "

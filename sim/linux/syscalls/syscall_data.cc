@@ -29,7 +29,7 @@ std::string DataOfSyscall(const Thread& thread, std::int64_t result) {
     case SYS_pwritev2:
     case SYS_sendto:
     case SYS_sendmsg:
-      return Transfer::Of(thread).Gather(thread, 0, n);
+      return IoTransfer::OfSyscall(thread).Gather(thread, 0, n);
     case SYS_getdents64:
     case SYS_readlink:
       return filled(1, n);

@@ -11,9 +11,9 @@ SyscallTable MakeSyscallTable() {
         AddPrivilegedSyscalls, AddIoctlSyscalls, AddAioSyscalls}) {
     add(&table);
   }
-  table.data_of = DataOfSyscall;
-  table.site_of = SiteOfSyscall;
-  table.before = TrackPath;
+  table.audit_data_of = DataOfSyscall;
+  table.site_file_of = SiteOfSyscall;
+  table.before_handler = TrackPath;
   return table;
 }
 

@@ -36,7 +36,7 @@ void AddAioSyscalls(SyscallTable* table);
 // ---- what the topics share ----
 
 // Notes for the compatibility page.
-inline constexpr char kHasOlderAlternative[] =
+inline constexpr char kHasOlderAlternativeNote[] =
     "Programs fall back to an older syscall.";
 inline constexpr char kNotImplemented[] = "Not implemented.";
 
@@ -48,23 +48,23 @@ inline constexpr Nanos kClockTick = 10 * kMillisecond;
 // Runs the real syscall, and applies its changes in the data directory to the
 // node's disk. Before that, `admit` may return a request that delays or fails
 // it.
-using Admission = absl::FunctionRef<std::shared_ptr<DiskRequest>(
+using DiskPrecheck = absl::FunctionRef<std::shared_ptr<DiskRequest>(
     DataDirectory&, const TracedSyscall&)>;
-Outcome RunDiskSyscall(Thread& thread, Admission admit);
+Outcome RunDiskSyscall(Thread& thread, DiskPrecheck admit);
 Outcome RunDiskSyscall(Thread& thread);
-// DataDirectory::End for a call that has succeeded. It also reports if the disk
-// could not follow the change.
+// DataDirectory::EndSyscall for a call that has succeeded. It also reports if
+// the disk could not follow the change.
 std::shared_ptr<DiskRequest> ApplyToDisk(Thread& thread,
                                          const TracedSyscall& call,
                                          std::int64_t result);
 
-// See SyscallTable::site_of.
+// See SyscallTable::site_file_of.
 std::string SiteOfSyscall(const Thread& thread);
-// For SyscallTable::before. Records the path for a bundle, and pins a file of
-// an image that may change.
+// For SyscallTable::before_handler. Records the path for a bundle, and pins a
+// file of an image that may change.
 void TrackPath(Thread& thread);
-// Adds a path of the node to a part of Audit::host_use(), unless it belongs to
-// an image.
+// Adds a path of the node to a part of Audit::host_usage(), unless it belongs
+// to an image.
 void NoteHostPath(const Thread& thread, StringSet HostUsage::* part,
                   const std::string& path);
 // The same for a file that will be read for a capsule or a bundle. `status` is
@@ -100,7 +100,7 @@ Outcome DenyUnmappedIds(Thread& thread, Outcome outcome);
 
 // True if the file is open with O_DIRECT, and the transfer at `position` is not
 // aligned to sectors. ext4 rejects such a transfer with EINVAL; tmpfs does not.
-bool IsMisalignedDirectIo(const OpenFile& file, const Transfer& transfer,
+bool IsMisalignedDirectIo(const OpenFile& file, const IoTransfer& transfer,
                           std::uint64_t position);
 
 // True if the file that the thread means by `path` is on a mount of the host.
@@ -115,7 +115,7 @@ bool IsHostSocketAddress(const Thread& thread, std::uint64_t address);
 // Lists the file as a file of the host, and patches its code.
 void RegisterCodeMapping(Thread& thread, const CodeMapping& mapping);
 
-// For SyscallTable::data_of.
+// For SyscallTable::audit_data_of.
 std::string DataOfSyscall(const Thread& thread, std::int64_t result);
 
 }  // namespace wringer::sim::guest

@@ -30,8 +30,9 @@ class TcpSocket final : public InternetSocket {
   Outcome Listen(const OpenFile& file) override;
   Outcome Accept(Thread& thread, OpenFile& file) override;
   Outcome Shutdown(int how) override;
-  Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override;
-  Outcome Write(Thread& thread, OpenFile& file, const Transfer& from) override;
+  Outcome Read(Thread& thread, OpenFile& file, const IoTransfer& into) override;
+  Outcome Write(Thread& thread, OpenFile& file,
+                const IoTransfer& from) override;
   void OnClosed(bool unread) override;
 
   std::optional<Endpoint> peer() const override {
@@ -51,12 +52,12 @@ class TcpSocket final : public InternetSocket {
   // True if another socket is bound to `wanted`, and does not share it.
   bool ConflictsWithSocket(Endpoint wanted) const;
   bool ReusesAddress() const {
-    return Option(SOL_SOCKET, SO_REUSEADDR) != 0 ||
-           Option(SOL_SOCKET, SO_REUSEPORT) != 0;
+    return IntOption(SOL_SOCKET, SO_REUSEADDR) != 0 ||
+           IntOption(SOL_SOCKET, SO_REUSEPORT) != 0;
   }
   void OnOptionSet() override;
-  std::optional<std::string> StateOption(int level, int name,
-                                         const OpenFile& file) override;
+  std::optional<std::string> ReadStateOption(int level, int name,
+                                             const OpenFile& file) override;
   // Returns and clears the pending error (SO_ERROR).
   int TakeError(const OpenFile& file);
   std::string TcpInfo() const;
@@ -67,7 +68,7 @@ class TcpSocket final : public InternetSocket {
   }
   void AttachConnection(std::shared_ptr<TcpConnection> connection);
   // Makes the guest's socket show the state of the connection.
-  void Update();
+  void PropagateToGuestSocket();
   void StopListening();
 
   std::shared_ptr<TcpConnection> connection_;
@@ -83,12 +84,12 @@ class TcpSocket final : public InternetSocket {
 void TcpSocket::AttachConnection(std::shared_ptr<TcpConnection> connection) {
   connection_ = std::move(connection);
   local_ = connection_->local();
-  connection_->set_on_change([this] { Update(); });
+  connection_->set_on_change([this] { PropagateToGuestSocket(); });
   OnOptionSet();
-  Update();
+  PropagateToGuestSocket();
 }
 
-void TcpSocket::Update() {
+void TcpSocket::PropagateToGuestSocket() {
   if (!supervisor_end_.valid()) return;
   TcpConnection& connection = *connection_;
   const Slice bytes = connection.received();
@@ -109,9 +110,9 @@ void TcpSocket::Update() {
              : error == TcpError::kTimedOut ? ETIMEDOUT
              : connection.receive_closed()  ? EPIPE
                                             : ECONNRESET;
-    kernel_.files().HangUp(kernel_, *this, /*error=*/true);
+    kernel_.virtual_files().HangUp(kernel_, *this, /*error=*/true);
   } else if (at_end && connection.send_closed()) {
-    kernel_.files().HangUp(kernel_, *this, /*error=*/false);
+    kernel_.virtual_files().HangUp(kernel_, *this, /*error=*/false);
   } else if (connection.send_space() >= TcpConnection::kBufferBytes / 3 ||
              connection.send_closed()) {
     MakeWritable();
@@ -123,7 +124,8 @@ int TcpSocket::TakeError(const OpenFile& file) {
   // This clears the POLLERR of the Unix socket.
   int ignored = 0;
   socklen_t size = sizeof ignored;
-  ::getsockopt(file.copy.get(), SOL_SOCKET, SO_ERROR, &ignored, &size);
+  ::getsockopt(file.descriptor_copy.get(), SOL_SOCKET, SO_ERROR, &ignored,
+               &size);
   return std::exchange(error_, 0);
 }
 
@@ -146,8 +148,8 @@ std::string TcpSocket::TcpInfo() const {
   tcp_info info{};
   info.tcpi_state = std::uint8_t(state());
   info.tcpi_snd_mss = info.tcpi_rcv_mss = info.tcpi_advmss =
-      std::uint32_t(Option(IPPROTO_TCP, TCP_MAXSEG));
-  info.tcpi_pmtu = std::uint32_t(Option(IPPROTO_IP, IP_MTU));
+      std::uint32_t(IntOption(IPPROTO_TCP, TCP_MAXSEG));
+  info.tcpi_pmtu = std::uint32_t(IntOption(IPPROTO_IP, IP_MTU));
   info.tcpi_snd_cwnd = 10;
   if (connection_ != nullptr) {
     info.tcpi_retransmits = std::uint8_t(connection_->retries());
@@ -160,32 +162,33 @@ std::string TcpSocket::TcpInfo() const {
   return bytes;
 }
 
-std::optional<std::string> TcpSocket::StateOption(int level, int name,
-                                                  const OpenFile& file) {
+std::optional<std::string> TcpSocket::ReadStateOption(int level, int name,
+                                                      const OpenFile& file) {
   if (level == SOL_SOCKET && name == SO_ERROR) return BytesOf(TakeError(file));
   if (level == SOL_SOCKET && name == SO_ACCEPTCONN) {
     return BytesOf(int{listening_});
   }
   if (level == IPPROTO_TCP && name == TCP_INFO) return TcpInfo();
-  return Socket::StateOption(level, name, file);
+  return Socket::ReadStateOption(level, name, file);
 }
 
 void TcpSocket::OnOptionSet() {
   if (connection_ == nullptr) return;
   const auto option = [this](int name) {
-    return std::max(Option(IPPROTO_TCP, name), 1);
+    return std::max(IntOption(IPPROTO_TCP, name), 1);
   };
   connection_->set_reuses_address(ReusesAddress());
   connection_->set_timeouts(
-      {.keepalive = Option(SOL_SOCKET, SO_KEEPALIVE) != 0,
+      {.keepalive = IntOption(SOL_SOCKET, SO_KEEPALIVE) != 0,
        .keepalive_idle = option(TCP_KEEPIDLE) * kSecond,
        .keepalive_interval = option(TCP_KEEPINTVL) * kSecond,
        .keepalive_probes = option(TCP_KEEPCNT),
-       .unacknowledged = Option(IPPROTO_TCP, TCP_USER_TIMEOUT) * kMillisecond});
+       .user_timeout =
+           IntOption(IPPROTO_TCP, TCP_USER_TIMEOUT) * kMillisecond});
 }
 
 bool TcpSocket::ConflictsWithSocket(Endpoint wanted) const {
-  for (const TcpSocket* other : kernel_.files().All<TcpSocket>()) {
+  for (const TcpSocket* other : kernel_.virtual_files().All<TcpSocket>()) {
     // The network stack knows the connections.
     if (other == this || other->connection_ != nullptr ||
         !ConflictsWith(wanted, *other) ||
@@ -208,8 +211,8 @@ bool TcpSocket::IsAddressInUse(Endpoint wanted) const {
 Outcome TcpSocket::ConnectAgain(Thread& thread, const OpenFile& file) {
   auto fresh = std::make_unique<TcpSocket>(&kernel_, family());
   fresh->options_ = options_;
-  fresh->local_ = fresh->bound_ = bound_;
-  const std::int64_t opened = kernel_.files().Open(
+  fresh->local_ = fresh->bound_endpoint_ = bound_endpoint_;
+  const std::int64_t opened = kernel_.virtual_files().Open(
       thread, std::move(fresh), file.IsBlocking() ? 0 : O_NONBLOCK);
   if (opened < 0) return opened;
   Tracee& tracee = thread.tracee;
@@ -226,8 +229,9 @@ Outcome TcpSocket::ConnectAgain(Thread& thread, const OpenFile& file) {
   for (const int name : {SO_RCVTIMEO, SO_SNDTIMEO}) {
     timeval limit{};
     socklen_t size = sizeof limit;
-    ::getsockopt(file.copy.get(), SOL_SOCKET, name, &limit, &size);
-    ::setsockopt(replaced.copy.get(), SOL_SOCKET, name, &limit, size);
+    ::getsockopt(file.descriptor_copy.get(), SOL_SOCKET, name, &limit, &size);
+    ::setsockopt(replaced.descriptor_copy.get(), SOL_SOCKET, name, &limit,
+                 size);
   }
   return replaced.As<TcpSocket>()->Connect(thread, replaced);
 }
@@ -241,12 +245,12 @@ Outcome TcpSocket::Connect(Thread& thread, OpenFile& file) {
   if (connection_ == nullptr) {
     MakeUnwritable(file);
     AttachConnection(kernel_.network().Connect(to, local_));
-    thread.call.begun = true;
+    thread.call.one_time_work_done = true;
   }
   if (IsInState(State::kConnecting)) {
     const Outcome outcome = file.Wait(thread, POLLOUT);
     if (outcome.result != -EAGAIN) return outcome;
-    return thread.call.begun ? -EINPROGRESS : -EALREADY;
+    return thread.call.one_time_work_done ? -EINPROGRESS : -EALREADY;
   }
   if (connection_->error() != TcpError::kNone && !connect_reported_) {
     connect_failed_ = true;
@@ -286,11 +290,11 @@ Outcome TcpSocket::Accept(Thread& thread, OpenFile& file) {
   auto owner = std::make_unique<TcpSocket>(&kernel_, family());
   TcpSocket& accepted = *owner;
   const bool has_flags = thread.call.number == SYS_accept4;
-  const std::int64_t number = kernel_.files().Open(
+  const std::int64_t number = kernel_.virtual_files().Open(
       thread, std::move(owner), has_flags ? thread.int_arg(3) : 0);
   if (number < 0) return number;
   WriteWithLength(thread, thread.arg(1), thread.arg(2),
-                  NameOf(backlog_.front()->remote()));
+                  SockaddrBytesOf(backlog_.front()->remote()));
   accepted.options_ = options_;
   accepted.serving_port_ = local_.port;
   accepted.connect_reported_ = true;
@@ -309,11 +313,12 @@ Outcome TcpSocket::Shutdown(int how) {
   if (!IsInState(State::kOpen)) return -ENOTCONN;
   if (how != SHUT_RD) connection_->CloseSend();
   read_closed_ |= how != SHUT_WR;
-  Update();
+  PropagateToGuestSocket();
   return 0;
 }
 
-Outcome TcpSocket::Read(Thread& thread, OpenFile& file, const Transfer& into) {
+Outcome TcpSocket::Read(Thread& thread, OpenFile& file,
+                        const IoTransfer& into) {
   if (connection_ == nullptr) return -ENOTCONN;
   if (into.size == 0) return 0;
   into.SetSender(thread, "");
@@ -322,7 +327,7 @@ Outcome TcpSocket::Read(Thread& thread, OpenFile& file, const Transfer& into) {
   const std::size_t send_space = std::min(into.size, kMaxReceivedBytes);
   const auto buffer = std::make_unique_for_overwrite<char[]>(send_space);
   do {
-    const ssize_t n = ::recv(file.copy.get(), buffer.get(),
+    const ssize_t n = ::recv(file.descriptor_copy.get(), buffer.get(),
                              std::min(send_space, into.size - done),
                              MSG_DONTWAIT | (into.flags & MSG_PEEK));
     if (n < 0 && errno == EAGAIN) return file.Wait(thread, POLLIN, into.flags);
@@ -335,12 +340,13 @@ Outcome TcpSocket::Read(Thread& thread, OpenFile& file, const Transfer& into) {
       return -EFAULT;
     }
     done += std::uint64_t(n);
-    Update();
+    PropagateToGuestSocket();
   } while (wants_all && done < into.size);
   return std::int64_t(done);
 }
 
-Outcome TcpSocket::Write(Thread& thread, OpenFile& file, const Transfer& from) {
+Outcome TcpSocket::Write(Thread& thread, OpenFile& file,
+                         const IoTransfer& from) {
   if (IsInState(State::kConnecting))
     return file.Wait(thread, POLLOUT, from.flags);
   std::uint64_t& done = thread.call.bytes_done;
@@ -354,7 +360,7 @@ Outcome TcpSocket::Write(Thread& thread, OpenFile& file, const Transfer& from) {
   const std::uint64_t n = std::min(connection_->send_space(), from.size - done);
   const std::string bytes = from.Gather(thread, done, n);
   if (bytes.size() < n) return -EFAULT;
-  kernel_.run().audit.AddBytes(bytes);
+  kernel_.shared_state().audit.AddBytesToDigest(bytes);
   connection_->Send(bytes);
   done += n;
   if (connection_->send_space() == 0) MakeUnwritable(file);
@@ -368,7 +374,7 @@ void TcpSocket::OnClosed(bool unread) {
   if (connection_ == nullptr) return;
   connection_->set_on_change(nullptr);
   const auto linger = options_.find({SOL_SOCKET, SO_LINGER});
-  const bool discards = Option(SOL_SOCKET, SO_LINGER) != 0 &&
+  const bool discards = IntOption(SOL_SOCKET, SO_LINGER) != 0 &&
                         linger->second.ends_with(std::string(4, '\0'));
   if (unread || unread_bytes_ > 0 || discards) connection_->Abort();
 }

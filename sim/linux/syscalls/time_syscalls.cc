@@ -44,7 +44,7 @@ std::optional<Nanos> TimeOfClock(const Thread& thread, int clock) {
 Outcome ClockGettime(Thread& thread) {
   GuestClock& clock = thread.kernel.clocks();
   Tracee& tracee = thread.tracee;
-  thread.call.idle = true;
+  thread.call.did_no_work = true;
   switch (thread.call.number) {
     case SYS_clock_gettime: {
       const std::optional<Nanos> time = TimeOfClock(thread, thread.int_arg(0));
@@ -87,7 +87,7 @@ Outcome Nanosleep(Thread& thread) {
   } else {
     thread.SetTimeout(ToNanos(wanted));
   }
-  if (thread.Expired()) return 0;
+  if (thread.DeadlineExpired()) return 0;
   if (!thread.HasSignal()) return Outcome::Block();
   if (!absolute) {
     thread.tracee.Write(thread.arg(plain ? 1 : 3),
@@ -97,9 +97,9 @@ Outcome Nanosleep(Thread& thread) {
 }
 
 Outcome SchedYield(Thread& thread) {
-  thread.call.idle = true;
+  thread.call.did_no_work = true;
   thread.SetTimeout(1);
-  return thread.Expired() ? 0 : Outcome::Block();
+  return thread.DeadlineExpired() ? 0 : Outcome::Block();
 }
 
 std::unique_ptr<IntervalTimer> MakeTimer(
@@ -136,7 +136,8 @@ Outcome AlarmSyscall(Thread& thread) {
   return left == 0 ? 0 : std::max<Nanos>((left + kSecond / 2) / kSecond, 1);
 }
 
-itimerspec SettingOf(const Process& process, const Process::CpuTimer& timer) {
+itimerspec CpuTimerSetting(const Process& process,
+                           const Process::CpuTimer& timer) {
   const Nanos left =
       timer.deadline == kNever
           ? 0
@@ -156,8 +157,9 @@ Outcome SetitimerOrGetitimer(Thread& thread) {
   Process::CpuTimer* cpu_timer =
       which == ITIMER_REAL ? nullptr
                            : &process.cpu_timers[std::size_t(which - 1)];
-  const itimerspec old = cpu_timer == nullptr ? RealTimerOf(thread).Get()
-                                              : SettingOf(process, *cpu_timer);
+  const itimerspec old = cpu_timer == nullptr
+                             ? RealTimerOf(thread).Get()
+                             : CpuTimerSetting(process, *cpu_timer);
   thread.tracee.Write(thread.arg(sets ? 2 : 1),
                       itimerval{ToTimeval(ToNanos(old.it_interval)),
                                 ToTimeval(ToNanos(old.it_value))});
@@ -211,7 +213,7 @@ void NotifyOfExpiry(Kernel& kernel, Process& process, const sigevent& event,
 
 Outcome TimerCreate(Thread& thread) {
   Process& process = thread.process;
-  const int id = process.next_timer++;
+  const int id = process.next_timer_id++;
   auto event = thread.tracee.Read<sigevent>(thread.arg(1));
   if (thread.arg(1) == 0) {
     event.sigev_signo = SIGALRM;
@@ -270,7 +272,8 @@ class TimerFile final : public VirtualFile {
     return SetTimer(thread, *timer_, clock_);
   }
 
-  Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override {
+  Outcome Read(Thread& thread, OpenFile& file,
+               const IoTransfer& into) override {
     if (into.size < sizeof expirations_) return -EINVAL;
     if (expirations_ == 0) return file.Wait(thread, POLLIN);
     into.Scatter(thread, 0,
@@ -286,7 +289,7 @@ class TimerFile final : public VirtualFile {
 };
 
 Outcome TimerfdCreate(Thread& thread) {
-  const std::int64_t number = thread.kernel.files().Open(
+  const std::int64_t number = thread.kernel.virtual_files().Open(
       thread, std::make_unique<TimerFile>(thread.kernel, thread.int_arg(0)),
       thread.int_arg(1));
   if (number < 0) return number;

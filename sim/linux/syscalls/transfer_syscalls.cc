@@ -14,7 +14,7 @@ namespace wringer::sim::guest {
 namespace {
 
 constexpr std::uint64_t kMaxRandomBytes = 32 << 20;
-constexpr std::uint64_t kMaxSentFileBytes = 256 << 10;
+constexpr std::uint64_t kMaxSendfileBytes = 256 << 10;
 
 bool IsRandomDevice(const struct stat& status) {
   return S_ISCHR(status.st_mode) &&
@@ -27,43 +27,43 @@ bool MayBlock(const struct stat& status) {
          !S_ISCHR(status.st_mode);
 }
 
-std::uint64_t PositionOf(const OpenFile& file, const Transfer& transfer) {
+std::uint64_t PositionOf(const OpenFile& file, const IoTransfer& transfer) {
   if (transfer.offset) return *transfer.offset;
-  return std::uint64_t(::lseek(file.copy.get(), 0, SEEK_CUR));
+  return std::uint64_t(::lseek(file.descriptor_copy.get(), 0, SEEK_CUR));
 }
 
 // Runs the next part of the call on a blocking descriptor, without blocking.
 std::int64_t RunPartialTransfer(Thread& thread, const OpenFile& file,
-                                const Transfer& transfer, bool writes) {
-  const int mode = ::fcntl(file.copy.get(), F_GETFL);
-  ::fcntl(file.copy.get(), F_SETFL, mode | O_NONBLOCK);
-  const Transfer::Span rest = transfer.SpanAt(thread.call.bytes_done);
+                                const IoTransfer& transfer, bool writes) {
+  const int mode = ::fcntl(file.descriptor_copy.get(), F_GETFL);
+  ::fcntl(file.descriptor_copy.get(), F_SETFL, mode | O_NONBLOCK);
+  const IoTransfer::Span rest = transfer.SpanAt(thread.call.bytes_done);
   const Arguments part = {thread.arg(0), rest.address, rest.size, MSG_NOSIGNAL};
   const long number = !writes                         ? SYS_read
                       : S_ISSOCK(file.status.st_mode) ? SYS_sendto
                                                       : SYS_write;
   const std::int64_t n = thread.call.bytes_done == 0
-                             ? thread.tracee.Run()
+                             ? thread.tracee.RunSyscall()
                              : thread.tracee.RunOtherSyscall(number, part);
-  ::fcntl(file.copy.get(), F_SETFL, mode);
+  ::fcntl(file.descriptor_copy.get(), F_SETFL, mode);
   return n;
 }
 
 // On a file of the real kernel that can block. A write, and a read with
 // MSG_WAITALL, go on until all bytes are done.
 Outcome TransferOnStream(Thread& thread, OpenFile& file,
-                         const Transfer& transfer, bool writes) {
+                         const IoTransfer& transfer, bool writes) {
   if (transfer.offset || (transfer.flags & MSG_DONTWAIT) != 0 ||
       !file.IsBlocking()) {
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   }
   const short events = writes ? POLLOUT : POLLIN;
   const bool wants_all =
       writes || (transfer.flags & (MSG_WAITALL | MSG_PEEK)) == MSG_WAITALL;
   // With SO_PEEK_OFF, a peek can wait although the socket is readable.
   if (!wants_all && (transfer.flags & MSG_PEEK) == 0 &&
-      file.copy.Poll(events) != 0) {
-    return Outcome::Pass();
+      file.descriptor_copy.Poll(events) != 0) {
+    return Outcome::PassThrough();
   }
   // Poll alone cannot tell: a call on the wrong end of a pipe fails at once.
   while (true) {
@@ -82,36 +82,37 @@ Outcome TransferOnStream(Thread& thread, OpenFile& file,
 // The disk decides how long a read takes, whether it fails, and whether its
 // bytes are damaged.
 Outcome ReadFromDisk(Thread& thread, const OpenFile& file,
-                     const MirrorFile& mirrored, const Transfer& into) {
+                     const MirrorFile& mirrored, const IoTransfer& into) {
   SyscallState& call = thread.call;
   const std::uint64_t position = PositionOf(file, into);
   // It differs afterwards if another thread has used the file meanwhile.
   const auto version = std::int64_t(
-      Mix64(Mix64(Mix64(mirrored.number) ^ mirrored.changes) ^ position));
-  if (call.disk == nullptr) {
+      Mix64(Mix64(Mix64(mirrored.number) ^ mirrored.change_count) ^ position));
+  if (call.disk_request == nullptr) {
     if (IsMisalignedDirectIo(file, into, position)) return -EINVAL;
-    call.disk = thread.kernel.data()->Read(mirrored, position, into.size);
+    call.disk_request =
+        thread.kernel.data_directory()->Read(mirrored, position, into.size);
     call.result = version;
   }
-  if (!call.disk->done) return thread.WaitForDisk();
-  if (call.disk->error != 0) return -call.disk->error;
-  const std::int64_t n = thread.tracee.Run();
-  if (call.result == version && !mirrored.mapped &&
-      n == std::int64_t(call.disk->bytes.size())) {
-    into.Scatter(thread, 0, call.disk->bytes);
+  if (!call.disk_request->done) return thread.WaitForDisk();
+  if (call.disk_request->error != 0) return -call.disk_request->error;
+  const std::int64_t n = thread.tracee.RunSyscall();
+  if (call.result == version && !mirrored.has_writable_mapping &&
+      n == std::int64_t(call.disk_request->bytes.size())) {
+    into.Scatter(thread, 0, call.disk_request->bytes);
   }
   return n;
 }
 
 Outcome Read(Thread& thread) {
   OpenFile file(thread, thread.int_arg(0));
-  if (!file.valid()) return Outcome::Pass();
-  const Transfer into = Transfer::Of(thread);
-  if (file.simulated != nullptr) {
+  if (!file.valid()) return Outcome::PassThrough();
+  const IoTransfer into = IoTransfer::OfSyscall(thread);
+  if (file.virtual_file != nullptr) {
     if (into.offset) return -ESPIPE;
     Socket* socket = file.As<Socket>();
     return socket != nullptr ? socket->Receive(thread, file, into)
-                             : file.simulated->Read(thread, file, into);
+                             : file.virtual_file->Read(thread, file, into);
   }
   if (MayBlock(file.status)) return TransferOnStream(thread, file, into, false);
   if (IsRandomDevice(file.status)) {
@@ -120,21 +121,22 @@ Outcome Read(Thread& thread) {
     return into.Scatter(thread, 0, bytes) ? std::int64_t(bytes.size())
                                           : -EFAULT;
   }
-  const DataDirectory* data = thread.kernel.data();
+  const DataDirectory* data = thread.kernel.data_directory();
   const MirrorFile* mirrored =
       data == nullptr ? nullptr : data->Find(file.status);
   if (mirrored == nullptr || std::int64_t(into.offset.value_or(0)) < 0) {
-    return Outcome::Pass();
+    return Outcome::PassThrough();
   }
   return ReadFromDisk(thread, file, *mirrored, into);
 }
 
 Outcome WriteToDisk(Thread& thread, const OpenFile& file,
-                    const Transfer& from) {
-  const bool appends = (::fcntl(file.copy.get(), F_GETFL) & O_APPEND) != 0;
+                    const IoTransfer& from) {
+  const bool appends =
+      (::fcntl(file.descriptor_copy.get(), F_GETFL) & O_APPEND) != 0;
   const std::uint64_t position =
       appends ? std::uint64_t(file.status.st_size) : PositionOf(file, from);
-  const DataDirectory* directory = thread.kernel.data();
+  const DataDirectory* directory = thread.kernel.data_directory();
   if (directory != nullptr && directory->Find(file.status) != nullptr &&
       IsMisalignedDirectIo(file, from, position)) {
     return -EINVAL;
@@ -142,28 +144,28 @@ Outcome WriteToDisk(Thread& thread, const OpenFile& file,
   if (from.size > 0) NoteWrite(thread.kernel, file);
   return RunDiskSyscall(
       thread, [&](DataDirectory& data, const TracedSyscall& call) {
-        return data.AdmitWrite(*call.file, position + from.size);
+        return data.CheckBeforeWrite(*call.file, position + from.size);
       });
 }
 
 Outcome Write(Thread& thread) {
   // The real call is over, and its descriptor may be closed by now.
-  if (thread.call.begun) return RunDiskSyscall(thread);
+  if (thread.call.one_time_work_done) return RunDiskSyscall(thread);
   OpenFile file(thread, thread.int_arg(0));
-  if (!file.valid()) return Outcome::Pass();
-  const Transfer from = Transfer::Of(thread);
-  if (file.simulated != nullptr) {
+  if (!file.valid()) return Outcome::PassThrough();
+  const IoTransfer from = IoTransfer::OfSyscall(thread);
+  if (file.virtual_file != nullptr) {
     if (from.offset) return -ESPIPE;
     Socket* socket = file.As<Socket>();
     return socket != nullptr ? socket->Send(thread, file, from)
-                             : file.simulated->Write(thread, file, from);
+                             : file.virtual_file->Write(thread, file, from);
   }
-  if (const auto& on_write = thread.kernel.run().on_write;
+  if (const auto& on_write = thread.kernel.shared_state().on_write;
       on_write && thread.call.number == SYS_write && !thread.call.has_blocked) {
     on_write({thread.kernel.runtime()->id(), thread.process.id,
               from.Gather(thread, 0, FileWrite::kMaxBytes)});
   }
-  if (from.peer != 0 && IsHostSocketAddress(thread, from.peer))
+  if (from.peer_address != 0 && IsHostSocketAddress(thread, from.peer_address))
     return -ECONNREFUSED;
   if (MayBlock(file.status)) return TransferOnStream(thread, file, from, true);
   const bool sends =
@@ -189,7 +191,7 @@ Outcome SendmmsgOrRecvmmsg(Thread& thread) {
   SyscallState& call = thread.call;
   const bool writes = call.number == SYS_sendmmsg;
   OpenFile file(thread, thread.int_arg(0));
-  if (file.simulated == nullptr) {
+  if (file.virtual_file == nullptr) {
     return TransferRealMessages(thread, file, writes);
   }
   Socket* socket = file.As<Socket>();
@@ -201,7 +203,7 @@ Outcome SendmmsgOrRecvmmsg(Thread& thread) {
     const bool is_last_wait = (thread.arg(3) & MSG_WAITFORONE) != 0 ||
                               (!writes && thread.arg(4) != 0);
     const std::uint64_t at = thread.arg(1) + call.items_done * sizeof(mmsghdr);
-    const Transfer message = Transfer::OfMessage(
+    const IoTransfer message = IoTransfer::OfMessage(
         thread, at,
         thread.int_arg(3) |
             (is_last_wait && call.items_done > 0 ? MSG_DONTWAIT : 0));
@@ -223,50 +225,52 @@ Outcome SendmmsgOrRecvmmsg(Thread& thread) {
 // How many bytes the source has is not known, so ask the disk for one more.
 Outcome CopyFileRange(Thread& thread) {
   const int target = thread.int_arg(thread.call.number == SYS_sendfile ? 0 : 2);
-  if (!thread.call.begun) NoteWrite(thread.kernel, OpenFile(thread, target));
+  if (!thread.call.one_time_work_done)
+    NoteWrite(thread.kernel, OpenFile(thread, target));
   return RunDiskSyscall(
       thread, [](DataDirectory& data, const TracedSyscall& call) {
-        return data.AdmitWrite(*call.file, call.file->bytes.size() + 1);
+        return data.CheckBeforeWrite(*call.file, call.file->bytes.size() + 1);
       });
 }
 
 Outcome SendFile(Thread& thread) {
-  if (thread.call.begun) return RunDiskSyscall(thread);
+  if (thread.call.one_time_work_done) return RunDiskSyscall(thread);
   OpenFile target(thread, thread.int_arg(0));
   const OpenFile source(thread, thread.int_arg(1));
   if (!target.valid() || !source.valid()) return -EBADF;
   if (!S_ISREG(source.status.st_mode)) return -EINVAL;
-  if (target.simulated == nullptr) {
+  if (target.virtual_file == nullptr) {
     return MayBlock(target.status) ? -EINVAL : CopyFileRange(thread);
   }
   const std::uint64_t offset_at = thread.arg(2);
-  const off_t offset = offset_at != 0 ? thread.tracee.Read<off_t>(offset_at)
-                                      : ::lseek(source.copy.get(), 0, SEEK_CUR);
-  std::string bytes(std::min(thread.arg(3), kMaxSentFileBytes), '\0');
+  const off_t offset = offset_at != 0
+                           ? thread.tracee.Read<off_t>(offset_at)
+                           : ::lseek(source.descriptor_copy.get(), 0, SEEK_CUR);
+  std::string bytes(std::min(thread.arg(3), kMaxSendfileBytes), '\0');
   const ssize_t n =
-      ::pread(source.copy.get(), bytes.data(), bytes.size(), offset);
+      ::pread(source.descriptor_copy.get(), bytes.data(), bytes.size(), offset);
   if (n <= 0) return n == 0 ? 0 : -errno;
   bytes.resize(std::size_t(n));
-  const Outcome sent = target.simulated->Write(
-      thread, target, Transfer::OfBytes(std::move(bytes)));
+  const Outcome sent = target.virtual_file->Write(
+      thread, target, IoTransfer::OfBytes(std::move(bytes)));
   if (sent.result > 0 &&
       !thread.tracee.Write(offset_at, offset + sent.result)) {
-    ::lseek(source.copy.get(), sent.result, SEEK_CUR);
+    ::lseek(source.descriptor_copy.get(), sent.result, SEEK_CUR);
   }
   return sent;
 }
 
 }  // namespace
 
-bool IsMisalignedDirectIo(const OpenFile& file, const Transfer& transfer,
+bool IsMisalignedDirectIo(const OpenFile& file, const IoTransfer& transfer,
                           std::uint64_t position) {
   constexpr std::uint64_t kSectorBytes = 512;
   std::uint64_t bits = position;
-  for (const Transfer::Span& span : transfer.spans) {
+  for (const IoTransfer::Span& span : transfer.spans) {
     bits |= span.address | span.size;
   }
   return bits % kSectorBytes != 0 && transfer.size > 0 &&
-         (::fcntl(file.copy.get(), F_GETFL) & O_DIRECT) != 0;
+         (::fcntl(file.descriptor_copy.get(), F_GETFL) & O_DIRECT) != 0;
 }
 
 void AddTransferSyscalls(SyscallTable* table) {
@@ -293,7 +297,7 @@ void AddTransferSyscalls(SyscallTable* table) {
         return thread.Refuse(SyscallName(thread.call.number), EINVAL);
       },
       Refused("After `EINVAL`, programs copy the bytes themselves."));
-  table->Pass({SYS_pipe, SYS_pipe2});
+  table->PassThrough({SYS_pipe, SYS_pipe2});
 }
 
 }  // namespace wringer::sim::guest

@@ -22,7 +22,8 @@ class UdpSocket final : public InternetSocket {
   UdpSocket(Kernel* kernel, int family)
       : InternetSocket(kernel, family, SOCK_DGRAM) {}
   ~UdpSocket() override {
-    if (bound_.port != 0) kernel_.network().StopReceiving(bound_, serial());
+    if (bound_endpoint_.port != 0)
+      kernel_.network().StopReceiving(bound_endpoint_, serial());
   }
 
   std::optional<Endpoint> peer() const override { return peer_; }
@@ -34,17 +35,17 @@ class UdpSocket final : public InternetSocket {
   Outcome Connect(Thread& thread, OpenFile&) override {
     if (thread.tracee.Read<sa_family_t>(thread.arg(1)) == AF_UNSPEC) {
       peer_.reset();
-      local_ = bound_;
+      local_ = bound_endpoint_;
       return 0;
     }
     std::optional<Endpoint> to = Endpoint{};
     if (const auto error = ReadDestination(thread, thread.arg(1), &*to))
       return error;
-    if (bound_.port == 0 && !BindTo(bound_)) return -EAGAIN;
+    if (bound_endpoint_.port == 0 && !BindTo(bound_endpoint_)) return -EAGAIN;
     if (IsForbiddenBroadcast(to->address)) return -EACCES;
     if (to->address == kAnyAddress) to->address = kLoopbackAddress;
     peer_ = to;
-    if (bound_.address == kAnyAddress) {
+    if (bound_endpoint_.address == kAnyAddress) {
       local_.address = kernel_.network().SourceAddressFor(to->address);
     }
     return 0;
@@ -59,18 +60,20 @@ class UdpSocket final : public InternetSocket {
     if (read_closed_ && supervisor_end_.valid()) {
       ::shutdown(supervisor_end_.get(), SHUT_WR);
       if (write_closed_)
-        kernel_.files().HangUp(kernel_, *this, /*error=*/false);
+        kernel_.virtual_files().HangUp(kernel_, *this, /*error=*/false);
     }
     return peer_ ? 0 : -ENOTCONN;
   }
 
-  Outcome Write(Thread& thread, OpenFile& file, const Transfer& from) override {
+  Outcome Write(Thread& thread, OpenFile& file,
+                const IoTransfer& from) override {
     if ((from.flags & MSG_MORE) != 0) {
       return thread.Refuse("MSG_MORE on a UDP socket", EOPNOTSUPP);
     }
     std::optional<Endpoint> to = peer_;
-    if (from.peer != 0) {
-      if (const auto error = ReadDestination(thread, from.peer, &to.emplace()))
+    if (from.peer_address != 0) {
+      if (const auto error =
+              ReadDestination(thread, from.peer_address, &to.emplace()))
         return error;
     }
     if (!to) return -EDESTADDRREQ;
@@ -80,8 +83,8 @@ class UdpSocket final : public InternetSocket {
     if (write_closed_) return -EPIPE;
     const std::string bytes = from.Gather(thread, 0, from.size);
     if (bytes.size() < from.size) return -EFAULT;
-    if (bound_.port == 0 && !BindTo(bound_)) return -EAGAIN;
-    kernel_.run().audit.AddBytes(bytes);
+    if (bound_endpoint_.port == 0 && !BindTo(bound_endpoint_)) return -EAGAIN;
+    kernel_.shared_state().audit.AddBytesToDigest(bytes);
     const std::size_t segment = SegmentBytes(thread, from);
     std::size_t sent = 0;
     do {
@@ -93,7 +96,8 @@ class UdpSocket final : public InternetSocket {
     return std::int64_t(bytes.size());
   }
 
-  Outcome Read(Thread& thread, OpenFile& file, const Transfer& into) override {
+  Outcome Read(Thread& thread, OpenFile& file,
+               const IoTransfer& into) override {
     if (error_ != 0) return -TakeError(file);
     if (waiting_.empty()) {
       const bool waits = (into.flags & MSG_DONTWAIT) == 0 && file.IsBlocking();
@@ -105,7 +109,7 @@ class UdpSocket final : public InternetSocket {
     const std::uint64_t size = datagram.bytes.size();
     if (!into.Scatter(thread, 0, datagram.bytes)) return -EFAULT;
     const bool cut = size > into.size;
-    into.SetSender(thread, NameOf(datagram.from), cut ? MSG_TRUNC : 0,
+    into.SetSender(thread, SockaddrBytesOf(datagram.from), cut ? MSG_TRUNC : 0,
                    PacketInfo(datagram.from));
     if ((into.flags & MSG_PEEK) == 0) waiting_.pop_front();
     if (waiting_.empty()) MakeUnreadable(file);
@@ -125,22 +129,22 @@ class UdpSocket final : public InternetSocket {
     return std::exchange(error_, 0);
   }
 
-  std::optional<std::string> StateOption(int level, int name,
-                                         const OpenFile& file) override {
+  std::optional<std::string> ReadStateOption(int level, int name,
+                                             const OpenFile& file) override {
     if (level == SOL_SOCKET && name == SO_ERROR)
       return BytesOf(TakeError(file));
-    return Socket::StateOption(level, name, file);
+    return Socket::ReadStateOption(level, name, file);
   }
 
   bool IsForbiddenBroadcast(Address to) const {
     const NetworkInterface link = InterfaceTowards(kernel_.network(), to);
     return (to == INADDR_BROADCAST || to == (link.address | ~link.netmask())) &&
-           Option(SOL_SOCKET, SO_BROADCAST) == 0;
+           IntOption(SOL_SOCKET, SO_BROADCAST) == 0;
   }
 
   bool IsAddressInUse(Endpoint wanted) const override {
     bool is_shared = false;
-    for (const UdpSocket* other : kernel_.files().All<UdpSocket>()) {
+    for (const UdpSocket* other : kernel_.virtual_files().All<UdpSocket>()) {
       if (!ConflictsWith(wanted, *other)) continue;
       if (!BothHaveOption(SO_REUSEPORT, *other) &&
           !BothHaveOption(SO_REUSEADDR, *other)) {
@@ -161,7 +165,7 @@ class UdpSocket final : public InternetSocket {
       MakeReadable();
       kernel_.ScheduleTurn();
     };
-    kernel_.network().Receive(bound_, receive, serial());
+    kernel_.network().StartReceiving(bound_endpoint_, receive, serial());
     kernel_.network().SetRefusalHandler(serial(), [this](Endpoint to) {
       if (peer_ != to) return;
       error_ = ECONNREFUSED;
@@ -171,23 +175,24 @@ class UdpSocket final : public InternetSocket {
   }
 
   // With UDP_SEGMENT, one write becomes several datagrams of this size.
-  std::size_t SegmentBytes(const Thread& thread, const Transfer& from) const {
+  std::size_t SegmentBytes(const Thread& thread, const IoTransfer& from) const {
     const std::optional<std::string> message =
         FindControlMessage(from.ReadControl(thread), IPPROTO_UDP, UDP_SEGMENT);
     const int size = message ? FromBytes<std::uint16_t>(*message)
-                             : Option(IPPROTO_UDP, UDP_SEGMENT);
+                             : IntOption(IPPROTO_UDP, UDP_SEGMENT);
     return size > 0 ? std::size_t(size) : kLargestDatagram;
   }
 
   // The control messages of IPV6_RECVPKTINFO and IP_PKTINFO, if these are set.
   std::string PacketInfo(Endpoint from) const {
-    const bool as_ipv6 = Option(IPPROTO_IPV6, IPV6_RECVPKTINFO) != 0;
-    const bool as_ipv4 = Option(IPPROTO_IP, IP_PKTINFO) != 0;
+    const bool as_ipv6 = IntOption(IPPROTO_IPV6, IPV6_RECVPKTINFO) != 0;
+    const bool as_ipv4 = IntOption(IPPROTO_IP, IP_PKTINFO) != 0;
     if (!as_ipv6 && !as_ipv4) return "";
     const NetworkInterface interface =
         InterfaceTowards(kernel_.network(), from.address);
-    const Address to =
-        bound_.address == kAnyAddress ? interface.address : bound_.address;
+    const Address to = bound_endpoint_.address == kAnyAddress
+                           ? interface.address
+                           : bound_endpoint_.address;
     std::string messages;
     const auto add = [&messages](int level, int type, const std::string& data) {
       messages += BytesOf(cmsghdr{CMSG_LEN(data.size()), level, type}) + data;
@@ -195,9 +200,9 @@ class UdpSocket final : public InternetSocket {
     };
     if (as_ipv6) {
       add(IPPROTO_IPV6, IPV6_PKTINFO,
-          BytesOf(
-              in6_pktinfo{FromBytes<sockaddr_in6>(NameOf({to, 0})).sin6_addr,
-                          unsigned(interface.index)}));
+          BytesOf(in6_pktinfo{
+              FromBytes<sockaddr_in6>(SockaddrBytesOf({to, 0})).sin6_addr,
+              unsigned(interface.index)}));
     }
     if (as_ipv4) {
       add(IPPROTO_IP, IP_PKTINFO,

@@ -17,7 +17,7 @@ namespace wringer::sim {
 namespace {
 
 // The descriptor to which `call` sends bytes; -1: none.
-int TargetOf(const TracedSyscall& call) {
+int SendDescriptorOf(const TracedSyscall& call) {
   switch (call.number) {
     case SYS_write:
     case SYS_writev:
@@ -42,14 +42,14 @@ bool IsTerminal(const struct stat& file) {
 }
 
 // Reads a line such as "PPid: 17" of /proc/THREAD/status. 0: there is none.
-pid_t IdInStatus(pid_t thread, const std::string& name) {
+pid_t ReadProcStatusId(pid_t thread, const std::string& name) {
   const std::string text = ReadText(absl::StrCat("/proc/", thread, "/status"));
   const std::size_t at = text.find(absl::StrCat("\n", name, ":"));
   if (at == std::string::npos) return 0;
   return pid_t(std::strtol(text.c_str() + at + name.size() + 2, nullptr, 10));
 }
 
-bool HasBothEnds(pid_t thread, const std::string& pipe) {
+bool HasBothPipeEnds(pid_t thread, const std::string& pipe) {
   using std::filesystem::perms;
   std::error_code error;
   for (std::filesystem::directory_iterator
@@ -65,9 +65,9 @@ bool HasBothEnds(pid_t thread, const std::string& pipe) {
 }
 
 // The process that made the other end of a Unix socket; 0: unknown.
-pid_t PeerOf(pid_t thread, int descriptor) {
+pid_t SocketPeerProcess(pid_t thread, int descriptor) {
   const int process =
-      int(::syscall(SYS_pidfd_open, IdInStatus(thread, "Tgid"), 0));
+      int(::syscall(SYS_pidfd_open, ReadProcStatusId(thread, "Tgid"), 0));
   const int copy = int(::syscall(SYS_pidfd_getfd, process, descriptor, 0));
   ucred peer{};
   socklen_t size = sizeof peer;
@@ -84,8 +84,9 @@ pid_t PeerOf(pid_t thread, int descriptor) {
 std::size_t AckBackdater::ProgramOf(pid_t thread) {
   if (thread == 0 || thread == ::getpid()) return 0;
   if (!program_of_.contains(thread)) {
-    const pid_t process = IdInStatus(thread, "Tgid");
-    NoteChild(process == thread ? IdInStatus(thread, "PPid") : process, thread);
+    const pid_t process = ReadProcStatusId(thread, "Tgid");
+    NoteChild(process == thread ? ReadProcStatusId(thread, "PPid") : process,
+              thread);
   }
   return program_of_[thread];
 }
@@ -105,7 +106,7 @@ void AckBackdater::NoteExec(pid_t thread) {
   programs_.push_back({.leader = thread, .threads = 1});
 }
 
-void AckBackdater::NoteEnd(pid_t thread) {
+void AckBackdater::NoteThreadExit(pid_t thread) {
   const auto found = program_of_.find(thread);
   if (found == program_of_.end()) return;
   Program& program = programs_[found->second];
@@ -116,42 +117,45 @@ void AckBackdater::NoteEnd(pid_t thread) {
 }
 
 void AckBackdater::NoteResponse(Program* program, bool by_send) {
-  program->by_send = by_send;
+  program->responded_by_send = by_send;
   program->sends += by_send;
-  ++program->unused;
-  program->answered = recording_.operations.size();
-  program->requests = requests_;
+  ++program->unmatched_responses;
+  program->operations_at_response = recording_.operations.size();
+  program->requests_at_response = request_count_;
 }
 
 // Event loops wake themselves through a pipe or a pair of sockets.
-bool AckBackdater::StaysInProgram(pid_t thread, int descriptor,
-                                  const struct stat& file) {
+bool AckBackdater::IsInternalChannel(pid_t thread, int descriptor,
+                                     const struct stat& file) {
   if (S_ISFIFO(file.st_mode)) {
-    return HasBothEnds(thread, LinkTarget(DescriptorPath(thread, descriptor)));
+    return HasBothPipeEnds(thread,
+                           LinkTarget(DescriptorPath(thread, descriptor)));
   }
   if (!S_ISSOCK(file.st_mode)) return false;
   const std::size_t own = ProgramOf(thread);
-  const auto pair = pair_creators_.find(file.st_ino);
-  const auto peer = program_of_.find(
-      pair != pair_creators_.end() ? pair->second : PeerOf(thread, descriptor));
+  const auto pair = socket_pair_creators_.find(file.st_ino);
+  const auto peer =
+      program_of_.find(pair != socket_pair_creators_.end()
+                           ? pair->second
+                           : SocketPeerProcess(thread, descriptor));
   return peer != program_of_.end() && peer->second == own;
 }
 
-// PeerOf needs pidfd_getfd, which Docker forbids by default. So the creator of
-// each socket pair is recorded here.
+// SocketPeerProcess needs pidfd_getfd, which Docker forbids by default. So the
+// creator of each socket pair is recorded here.
 void AckBackdater::NoteSocketPair(const TracedSyscall& call) {
   int ends[2] = {-1, -1};
   ReadMemory(call.thread, call.arguments[3], ends, sizeof ends);
   for (const int end : ends) {
     struct stat file;
     if (::stat(DescriptorPath(call.thread, end).c_str(), &file) != 0) continue;
-    pair_creators_[file.st_ino] = IdInStatus(call.thread, "Tgid");
+    socket_pair_creators_[file.st_ino] = ReadProcStatusId(call.thread, "Tgid");
   }
 }
 
 void AckBackdater::NoteSyscall(const TracedSyscall& call) {
-  if (call.number == SYS_kill) requests_ += call.arguments[1] != 0;
-  const int descriptor = TargetOf(call);
+  if (call.number == SYS_kill) request_count_ += call.arguments[1] != 0;
+  const int descriptor = SendDescriptorOf(call);
   struct stat file;
   if (descriptor < 0 ||
       ::stat(DescriptorPath(call.thread, descriptor).c_str(), &file) != 0) {
@@ -159,32 +163,35 @@ void AckBackdater::NoteSyscall(const TracedSyscall& call) {
   }
   const bool socket = S_ISSOCK(file.st_mode);
   if (!socket && !S_ISFIFO(file.st_mode) && !IsTerminal(file)) return;
-  if (StaysInProgram(call.thread, descriptor, file)) return;
-  requests_ += socket;
+  if (IsInternalChannel(call.thread, descriptor, file)) return;
+  request_count_ += socket;
   const std::size_t program = ProgramOf(call.thread);
   NoteResponse(&programs_[program], /*by_send=*/true);
 }
 
 void AckBackdater::NoteOperations(pid_t thread) {
   const auto& all = recording_.operations;
-  for (operations_seen_ = std::max(operations_seen_, recording_.setup);
+  for (operations_seen_ =
+           std::max(operations_seen_, recording_.setup_operations);
        operations_seen_ < all.size(); ++operations_seen_) {
     const FileOperation::Kind kind = all[operations_seen_].kind;
     // The mirror records a close when any process ends.
     if (kind == FileOperation::Kind::kClose) continue;
     const std::size_t program = ProgramOf(thread);
-    if (program == writer_) continue;
+    if (program == last_writer_program_) continue;
     if (kind != FileOperation::Kind::kAck) {
-      writer_ = program;
-      writer_since_ = operations_seen_;
+      last_writer_program_ = program;
+      last_writer_since_ = operations_seen_;
       continue;
     }
-    Program& writer = programs_[writer_];
-    if (writer_ == 0 || writer.unused == 0) continue;
-    if (writer.answered < writer_since_) continue;
-    --writer.unused;
-    causes_.push_back({operations_seen_, writer.answered, writer_, writer.sends,
-                       writer.by_send, requests_ > writer.requests});
+    Program& writer = programs_[last_writer_program_];
+    if (last_writer_program_ == 0 || writer.unmatched_responses == 0) continue;
+    if (writer.operations_at_response < last_writer_since_) continue;
+    --writer.unmatched_responses;
+    causes_.push_back({operations_seen_, writer.operations_at_response,
+                       last_writer_program_, writer.sends,
+                       writer.responded_by_send,
+                       request_count_ > writer.requests_at_response});
   }
 }
 
@@ -195,15 +202,16 @@ void AckBackdater::Apply() {
   auto cause = causes_.begin();
   for (std::size_t i = 0; cause != causes_.end(); ++i) {
     if (all[i].kind != FileOperation::Kind::kAck) continue;
-    const Cause* const own = cause->line == i ? &*cause++ : nullptr;
+    const AckCause* const own = cause->ack_index == i ? &*cause++ : nullptr;
     if (own == nullptr || (own->got_another_request &&
                            own->sends == programs_[own->program].sends)) {
       earliest = i + 1;
       continue;
     }
-    earliest = std::max(earliest, own->date);
+    earliest = std::max(earliest, own->response_index);
     edit.removed.insert(i);
-    edit.added.emplace(earliest, all[i])->second.answered = own->by_send;
+    edit.added.emplace(earliest, all[i])->second.is_backdated =
+        own->responded_by_send;
   }
   ApplyEdit(std::move(edit), &recording_);
 }

@@ -35,7 +35,7 @@ class AckBackdater {
 
   void NoteChild(pid_t parent, pid_t child);
   void NoteExec(pid_t thread);
-  void NoteEnd(pid_t thread);
+  void NoteThreadExit(pid_t thread);
   // Call it before `call` runs, unless the call concerns the tested directory.
   void NoteSyscall(const TracedSyscall& call);
   // Call it after a call of socketpair() has succeeded.
@@ -52,35 +52,38 @@ class AckBackdater {
     pid_t leader = 0;  // called execve
     std::size_t threads = 0;
     std::size_t sends = 0;
-    std::size_t unused = 0;    // responses that have caused no line yet
-    std::size_t answered = 0;  // operations before its last response
-    std::size_t requests = 0;  // `requests_` at its last response
-    bool by_send = false;      // its last response was a send
+    // Responses that have caused no line yet.
+    std::size_t unmatched_responses = 0;
+    // Operations before its last response.
+    std::size_t operations_at_response = 0;
+    // `request_count_` at its last response.
+    std::size_t requests_at_response = 0;
+    bool responded_by_send = false;  // its last response was a send
   };
-  struct Cause {
-    std::size_t line = 0;  // index of the acknowledgement
-    std::size_t date = 0;  // operations before the response
+  struct AckCause {
+    std::size_t ack_index = 0;       // index of the acknowledgement
+    std::size_t response_index = 0;  // operations before the response
     std::size_t program = 0;
     std::size_t sends = 0;  // of `program`, until the line
-    bool by_send = false;
+    bool responded_by_send = false;
     bool got_another_request = false;
   };
 
   std::size_t ProgramOf(pid_t thread);
   void NoteResponse(Program* program, bool by_send);
-  bool StaysInProgram(pid_t thread, int descriptor, const struct stat& file);
+  bool IsInternalChannel(pid_t thread, int descriptor, const struct stat& file);
 
   Recording& recording_;
   std::vector<Program> programs_ = {Program()};  // 0: the sandbox
   std::map<pid_t, std::size_t> program_of_;      // by thread
-  std::map<ino_t, pid_t> pair_creators_;         // by the inode of a socket
-  std::size_t requests_ = 0;         // sends through sockets, and signals
+  std::map<ino_t, pid_t> socket_pair_creators_;  // by the inode of a socket
+  std::size_t request_count_ = 0;    // sends through sockets, and signals
   std::size_t operations_seen_ = 0;  // operations
   // The program of the last file operation, and the first operation after the
   // last one of any other program.
-  std::size_t writer_ = 0;
-  std::size_t writer_since_ = 0;
-  std::vector<Cause> causes_;
+  std::size_t last_writer_program_ = 0;
+  std::size_t last_writer_since_ = 0;
+  std::vector<AckCause> causes_;
 };
 
 }  // namespace wringer::sim

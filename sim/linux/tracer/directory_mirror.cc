@@ -28,7 +28,7 @@ constexpr std::uint64_t kChunk = std::uint64_t{1} << 20;
 constexpr std::uint64_t kQuickBytes = std::uint64_t{1} << 20;
 constexpr std::size_t kMaxRemovedFiles = 500;
 
-std::string ReadTarget(int descriptor) {
+std::string ReadSymlinkTarget(int descriptor) {
   char target[PATH_MAX];
   const ssize_t n = ::readlinkat(descriptor, "", target, sizeof target);
   return n < 0 ? "" : std::string(target, std::size_t(n));
@@ -68,8 +68,8 @@ std::string PathIn(const MirrorFile& directory, const std::string& name) {
 // Calls on a removed directory are not recorded. The replay finds directories
 // by their path, and this path may now belong to another directory.
 bool IsRemovedDirectory(const MirrorFile& file) {
-  return file.type == Type::kDirectory && file.directory != nullptr &&
-         file.names == 0;
+  return file.type == Type::kDirectory && file.parent_directory != nullptr &&
+         file.link_count == 0;
 }
 
 FileAttributes ReadAttributes(int descriptor, const struct stat& stat) {
@@ -78,11 +78,11 @@ FileAttributes ReadAttributes(int descriptor, const struct stat& stat) {
   out.mode = stat.st_mode & 07777;
   out.user = stat.st_uid;
   out.group = stat.st_gid;
-  out.modified = ModifiedAt(stat);
+  out.modified_ns = ModifiedAt(stat);
   if (out.type == Type::kLink) {
-    out.target = ReadTarget(descriptor);
+    out.target = ReadSymlinkTarget(descriptor);
   } else {
-    out.extended = ReadXattrs(descriptor);
+    out.xattrs = ReadXattrs(descriptor);
   }
   return out;
 }
@@ -105,11 +105,11 @@ absl::Status TracedDirectoryMirror::Import() {
   if (top == nullptr || top->type != Type::kDirectory) {
     return absl::NotFoundError(absl::StrCat("no such directory: ", directory_));
   }
-  outside_.set_device(top->key.first);
-  Record(Kind::kAttributes, top).data = Pack(top->attributes);
+  outside_files_.set_device(top->key.first);
+  Record(Kind::kAttributes, top).data = PackAttributes(top->attributes);
   ImportEntries(*top);
-  NoteSync(nullptr, Kind::kSyncAll, operations());
-  recording_->setup = operations();
+  NoteSync(nullptr, Kind::kSyncAll, operation_count());
+  recording_->setup_operations = operation_count();
   return absl::OkStatus();
 }
 
@@ -125,21 +125,21 @@ MirrorFile* TracedDirectoryMirror::Child(const MirrorFile& directory,
 }
 
 std::string TracedDirectoryMirror::PathOf(const MirrorFile& file) {
-  if (file.directory == nullptr) return file.number == 1 ? "/" : "";
-  return PathIn(*file.directory, file.name);
+  if (file.parent_directory == nullptr) return file.number == 1 ? "/" : "";
+  return PathIn(*file.parent_directory, file.name);
 }
 
 FileOperation& TracedDirectoryMirror::Record(Kind kind,
                                              const MirrorFile* file) {
   FileOperation& op = recording_->operations.emplace_back();
   op.kind = kind;
-  op.origin = origin_;
-  op.place = location_;
+  op.command_index = command_index_;
+  op.caller_location = location_;
   if (file != nullptr) {
     op.file = file->number;
     op.path = PathOf(*file);
     if (!location_.known() && kind == Kind::kWrite)
-      op.place = file->created_at_line;
+      op.caller_location = file->created_at_line;
   }
   return op;
 }
@@ -173,7 +173,7 @@ MirrorFile* TracedDirectoryMirror::ImportFile(int directory,
     ::close(descriptor);
     descriptor = reader;
     if (reader < 0) {
-      recording_->untracked.push_back(
+      recording_->untracked_actions.push_back(
           absl::StrCat("the contents of ", path, ": ", std::strerror(errno)));
     }
   }
@@ -185,7 +185,7 @@ MirrorFile* TracedDirectoryMirror::ImportFile(int directory,
   added.created_at_line = location_;
   by_key_[added.key] = &added;
   if (added.type == Type::kDirectory) return &added;
-  Record(Kind::kCreate, &added).data = Pack(added.attributes);
+  Record(Kind::kCreate, &added).data = PackAttributes(added.attributes);
   if (stat.st_size > 0 && added.type == Type::kFile) {
     ImportContents(added, stat, path);
   }
@@ -198,19 +198,19 @@ void TracedDirectoryMirror::ImportContents(MirrorFile& file,
                                            const struct stat& stat,
                                            const std::string& name) {
   using State = OutsideFiles::State;
-  const State state = outside_.StateOf(stat);
+  const State state = outside_files_.StateOf(stat);
   if (state == State::kUnsynced) return NoteAppends(file);
   if (state != State::kSynced) {
-    recording_->untracked.push_back(absl::StrCat(
+    recording_->untracked_actions.push_back(absl::StrCat(
         "which bytes of ", name, " are synced: it was ",
         state == State::kMapped ? "mapped" : "partly synced",
         " outside the directory and then moved in. Create it in $WRINGER_DIR"));
   }
-  const std::size_t creation = operations() - 1;
+  const std::size_t creation = operation_count() - 1;
   NoteSize(file);
   NoteChanges(file, 0, file.bytes.size());  // pages of zeros stay holes
-  if (recording_->setup == 0) return;
-  for (std::size_t i = creation; i < operations(); ++i) {
+  if (recording_->setup_operations == 0) return;
+  for (std::size_t i = creation; i < operation_count(); ++i) {
     recording_->operations[i].already_durable = true;
   }
 }
@@ -236,7 +236,7 @@ void TracedDirectoryMirror::RescanDirectory(MirrorFile& directory) {
   const auto entries = directory.entries;
   for (const auto& [name, file] : entries) {
     NoteRemoval(directory, name);
-    if (file->names == 0) continue;
+    if (file->link_count == 0) continue;
     NoteSize(*file);  // truncate(), or open() with O_TRUNC
     NoteMode(*file);
     if (file->type == Type::kDirectory) RescanDirectory(*file);
@@ -246,10 +246,10 @@ void TracedDirectoryMirror::RescanDirectory(MirrorFile& directory) {
 void TracedDirectoryMirror::SetName(MirrorFile& directory,
                                     const std::string& name, MirrorFile& file) {
   directory.entries[name] = &file;
-  directory.name_bytes += EntryBytes(name);
-  file.directory = &directory;
+  directory.entry_bytes += DirectoryEntryBytes(name);
+  file.parent_directory = &directory;
   file.name = name;
-  ++file.names;
+  ++file.link_count;
 }
 
 void TracedDirectoryMirror::DropName(MirrorFile& directory,
@@ -257,19 +257,21 @@ void TracedDirectoryMirror::DropName(MirrorFile& directory,
   MirrorFile* file = Child(directory, name);
   if (file == nullptr) return;
   directory.entries.erase(name);
-  directory.name_bytes -= EntryBytes(name);
-  if (--file->names == 0 && !moves) ForgetRemoved(*file);
+  directory.entry_bytes -= DirectoryEntryBytes(name);
+  if (--file->link_count == 0 && !moves) ForgetRemoved(*file);
 }
 
 // A program may create and remove more files than this process can keep open.
 // So if there are more than kMaxRemovedFiles removed files, this closes the
 // oldest one, unless it is mapped or has a name again.
 void TracedDirectoryMirror::ForgetRemoved(MirrorFile& file) {
-  removed_.push_back(&file);
-  if (removed_.size() <= kMaxRemovedFiles) return;
-  MirrorFile& oldest = *removed_.front();
-  removed_.pop_front();
-  if (oldest.names > 0 || oldest.mapped || oldest.descriptor < 0) return;
+  removed_files_.push_back(&file);
+  if (removed_files_.size() <= kMaxRemovedFiles) return;
+  MirrorFile& oldest = *removed_files_.front();
+  removed_files_.pop_front();
+  if (oldest.link_count > 0 || oldest.has_writable_mapping ||
+      oldest.descriptor < 0)
+    return;
   by_key_.erase(oldest.key);
   ::close(oldest.descriptor);
   oldest.descriptor = -1;
@@ -280,9 +282,9 @@ void TracedDirectoryMirror::NoteNewName(MirrorFile& directory,
   // The name comes from the program's memory, which may have changed since.
   if (name.empty() || name == "." || name == "..") return;
   bool is_new = false;
-  const std::size_t before = operations();
+  const std::size_t before = operation_count();
   MirrorFile* file = ImportFile(directory.descriptor, name, &is_new);
-  const std::size_t adopted = operations();
+  const std::size_t adopted = operation_count();
   if (file != nullptr && Child(directory, name) == file) return;
   const MirrorFile* old = Child(directory, name);
   const bool replaces = file != nullptr && file->type != Type::kDirectory &&
@@ -294,22 +296,24 @@ void TracedDirectoryMirror::NoteNewName(MirrorFile& directory,
   // A directory has only one name, so a known directory with a new name was
   // renamed. The rename was not recorded, because the thread was killed during
   // the call.
-  if (file->type == Type::kDirectory && file->names > 0) {
-    return NoteRename(*file->directory, file->name, &directory, name, false);
+  if (file->type == Type::kDirectory && file->link_count > 0) {
+    return NoteRename(*file->parent_directory, file->name, &directory, name,
+                      false);
   }
   SetName(directory, name, *file);
   if (file->type != Type::kDirectory) {
     FileOperation& link = Record(Kind::kLink, file);
-    link.first_name = is_new;
+    link.is_first_link = is_new;
     // If Adopt has recorded more than the creation, the file already had
     // contents, so it came from outside the directory.
-    link.moved_in = replaces || (adopted > before + 1 && recording_->setup > 0);
+    link.moved_in =
+        replaces || (adopted > before + 1 && recording_->setup_operations > 0);
     for (std::size_t i = before + 1; i < adopted; ++i) {
       recording_->operations[i].path = link.path;
     }
     return;
   }
-  Record(Kind::kMakeDirectory, file).data = Pack(file->attributes);
+  Record(Kind::kMakeDirectory, file).data = PackAttributes(file->attributes);
   ImportEntries(*file);
 }
 
@@ -321,10 +325,10 @@ void TracedDirectoryMirror::NoteUnnamedFile(const std::string& link) {
 void TracedDirectoryMirror::NoteOutsideFile(const struct stat& file,
                                             const std::string& link) {
   if (!S_ISREG(file.st_mode) || file.st_nlink == 0) return;
-  if (recording_->outside.contains(KeyOf(file))) return;
+  if (recording_->outside_files.contains(KeyOf(file))) return;
   const std::string path = LinkTarget(link);
   if (absl::StartsWith(path, "/proc/")) return;
-  recording_->outside[KeyOf(file)] = path;
+  recording_->outside_files[KeyOf(file)] = path;
 }
 
 void TracedDirectoryMirror::NoteRename(MirrorFile& from_directory,
@@ -345,7 +349,7 @@ void TracedDirectoryMirror::NoteRename(MirrorFile& from_directory,
   DropName(*to_directory, to, /*moves=*/exchange);
   SetName(*to_directory, to, *file);
   if (exchange && replaced != nullptr) SetName(from_directory, from, *replaced);
-  op.to = PathOf(*file);
+  op.new_path = PathOf(*file);
 }
 
 void TracedDirectoryMirror::NoteRemoval(MirrorFile& directory,
@@ -394,12 +398,12 @@ std::string TracedDirectoryMirror::ReadBytes(const MirrorFile& file,
 
 FileOperation& TracedDirectoryMirror::RecordChange(Kind kind, MirrorFile& file,
                                                    std::uint64_t offset) {
-  file.changed = true;
-  ++file.changes;
+  file.changed_since_compare = true;
+  ++file.change_count;
   FileOperation& op = Record(kind, &file);
   op.offset = offset;
   struct stat stat;
-  if (::fstat(file.descriptor, &stat) == 0) op.modified = ModifiedAt(stat);
+  if (::fstat(file.descriptor, &stat) == 0) op.modified_ns = ModifiedAt(stat);
   return op;
 }
 
@@ -430,12 +434,12 @@ void TracedDirectoryMirror::NoteSize(MirrorFile& file) {
   const std::uint64_t size = std::uint64_t(stat.st_size);
   if (size == file.bytes.size()) {
     // Truncating an empty file, as in `: > stamp`, changes only its time.
-    if (size == 0 && file.changes == 0) NoteAttributes(file);
+    if (size == 0 && file.change_count == 0) NoteAttributes(file);
     return;
   }
   if (size == 0 && !file.awaits_close) {
     file.awaits_close = true;
-    ++awaiting_close_;
+    ++files_awaiting_close_;
   }
   file.bytes.Resize(size);
   RecordChange(Kind::kResize, file, size);
@@ -475,11 +479,11 @@ void TracedDirectoryMirror::NoteAttributes(MirrorFile& file) {
   if (file.descriptor < 0 || ::fstat(file.descriptor, &stat) != 0) return;
   FileAttributes now = ReadAttributes(file.descriptor, stat);
   now.file = file.number;
-  now.changes = file.changes;
+  now.change_count = file.change_count;
   if (now == file.attributes) return;
   file.attributes = std::move(now);
   if (IsRemovedDirectory(file)) return;
-  Record(Kind::kAttributes, &file).data = Pack(file.attributes);
+  Record(Kind::kAttributes, &file).data = PackAttributes(file.attributes);
 }
 
 void TracedDirectoryMirror::NoteMode(MirrorFile& file) {
@@ -491,12 +495,12 @@ void TracedDirectoryMirror::NoteMode(MirrorFile& file) {
 void TracedDirectoryMirror::NoteClose(MirrorFile& file) {
   if (!file.awaits_close || file.bytes.size() == 0) return;
   file.awaits_close = false;
-  --awaiting_close_;
+  --files_awaiting_close_;
   Record(Kind::kClose, &file);
 }
 
 void TracedDirectoryMirror::NoteExit() {
-  if (awaiting_close_ == 0) return;
+  if (files_awaiting_close_ == 0) return;
   for (const auto& file : files_) NoteClose(*file);
 }
 
@@ -509,10 +513,10 @@ void TracedDirectoryMirror::NoteSync(MirrorFile* file, Kind kind,
     kind = Kind::kSyncDirectory;
   }
   FileOperation& op = Record(kind, file);
-  op.covers = covers;
+  op.covered_operations = covers;
   if (bytes.is_whole()) return;
-  op.synced = {bytes.low / kPageBytes * kPageBytes,
-               PagesFor(bytes.high) * kPageBytes};
+  op.synced_range = {bytes.low / kPageBytes * kPageBytes,
+                     PagesFor(bytes.high) * kPageBytes};
 }
 
 void TracedDirectoryMirror::NoteAck(std::string line) {
@@ -522,35 +526,37 @@ void TracedDirectoryMirror::NoteAck(std::string line) {
 // --------------------------------------------------------------- mappings
 
 void TracedDirectoryMirror::NoteMapping(MirrorFile& file, bool writable) {
-  if (file.mapped || file.type != Type::kFile) return;
-  file.read_only_mapping = !writable;
+  if (file.has_writable_mapping || file.type != Type::kFile) return;
+  file.has_read_only_mapping = !writable;
   if (!writable) return;
-  file.mapped = true;
-  mapped_.push_back(&file);
+  file.has_writable_mapping = true;
+  mapped_files_.push_back(&file);
 }
 
 std::vector<MirrorFile*> TracedDirectoryMirror::ReadOnlyMappings() const {
   std::vector<MirrorFile*> found;
   for (const auto& file : files_) {
-    if (file->read_only_mapping) found.push_back(file.get());
+    if (file->has_read_only_mapping) found.push_back(file.get());
   }
   return found;
 }
 
 void TracedDirectoryMirror::RecordMappedWrites(bool all) {
-  for (MirrorFile* file : mapped_) {
+  for (MirrorFile* file : mapped_files_) {
     if (!all && file->bytes.size() > kQuickBytes) continue;
-    const std::size_t before = operations();
+    const std::size_t before = operation_count();
     NoteChanges(*file, 0, file->bytes.size());
-    recording_->mapped_writes |= operations() > before;
+    recording_->has_mapped_writes |= operation_count() > before;
   }
 }
 
-void TracedDirectoryMirror::Compare(MirrorFile& file) {
-  if (!file.changed || file.mapped || file.type != Type::kFile) return;
+void TracedDirectoryMirror::CompareWithRecording(MirrorFile& file) {
+  if (!file.changed_since_compare || file.has_writable_mapping ||
+      file.type != Type::kFile)
+    return;
   if (file.bytes.size() > kQuickBytes || file.descriptor < 0) return;
   if (!mismatch_.empty()) return;
-  file.changed = false;
+  file.changed_since_compare = false;
   std::string known;
   file.bytes.Read(0, file.bytes.size(), &known);
   // Read one extra byte to detect a file that is longer than recorded.

@@ -43,20 +43,21 @@ struct MirrorFile {
   int descriptor = -1;
   FileAttributes attributes;
   PageTable bytes;
-  std::uint64_t changes = 0;  // number of recorded writes and resizes
+  std::uint64_t change_count = 0;  // number of recorded writes and resizes
   // True if the program can change bytes without a syscall, through a
   // writable shared mapping (mmap).
-  bool mapped = false;
-  bool read_only_mapping = false;  // mprotect may make it writable
-  bool changed = false;            // since the last comparison
-  bool awaits_close = false;       // was truncated to zero since the last close
-  MirrorFile* directory = nullptr;  // its last name is `name` in this directory
+  bool has_writable_mapping = false;
+  bool has_read_only_mapping = false;  // mprotect may make it writable
+  bool changed_since_compare = false;  // since the last comparison
+  bool awaits_close = false;  // was truncated to zero since the last close
+  // Its last name is `name` in this directory.
+  MirrorFile* parent_directory = nullptr;
   std::string name;
-  std::uint32_t names = 0;
+  std::uint32_t link_count = 0;
   CallerLocation created_at_line;
   // ---- only for directories ----
   StringMap<MirrorFile*> entries;
-  std::uint64_t name_bytes = 0;  // the sum of EntryBytes() of its entries
+  std::uint64_t entry_bytes = 0;  // the sum of EntryBytes() of its entries
 };
 
 class TracedDirectoryMirror {
@@ -87,7 +88,7 @@ class TracedDirectoryMirror {
   void NoteNewName(MirrorFile& directory, const std::string& name);
   // Records a new file without a name. `link` is its path /proc/PID/fd/N.
   void NoteUnnamedFile(const std::string& link);
-  // Adds a file to Recording::outside. `link` is its path /proc/PID/fd/N.
+  // Adds a file to Recording::outside_files. `link` is its path /proc/PID/fd/N.
   void NoteOutsideFile(const struct stat& file, const std::string& link);
   // `to_directory` is null if the file left the traced directory.
   void NoteRename(MirrorFile& from_directory, const std::string& from,
@@ -129,14 +130,15 @@ class TracedDirectoryMirror {
   // Compares the file with the recorded bytes if it changed, and sets
   // mismatch() if they differ. Skips mapped files and files above 1 MiB. Call
   // it only while no other call changes the file.
-  void Compare(MirrorFile& file);
+  void CompareWithRecording(MirrorFile& file);
 
-  // Sets the command (index in Recording::origins) of the following operations.
-  void set_origin(std::uint32_t origin) { origin_ = origin; }
+  // Sets the command (index in Recording::command_lines) of the following
+  // operations.
+  void set_command_index(std::uint32_t origin) { command_index_ = origin; }
   void set_location(CallerLocation place) { location_ = std::move(place); }
-  OutsideFiles& outside() { return outside_; }
-  bool awaits_close() const { return awaiting_close_ > 0; }
-  std::size_t operations() const { return recording_->operations.size(); }
+  OutsideFiles& outside_files() { return outside_files_; }
+  bool awaits_close() const { return files_awaiting_close_ > 0; }
+  std::size_t operation_count() const { return recording_->operations.size(); }
   // The first difference that no recorded call explains; empty: none.
   const std::string& mismatch() const { return mismatch_; }
 
@@ -168,12 +170,12 @@ class TracedDirectoryMirror {
   Recording* recording_;
   std::vector<std::unique_ptr<MirrorFile>> files_;  // by number - 1
   std::map<FileKey, MirrorFile*> by_key_;
-  std::vector<MirrorFile*> mapped_;
+  std::vector<MirrorFile*> mapped_files_;
   // Removed files, the oldest first. The program may still have them open.
-  std::deque<MirrorFile*> removed_;
-  OutsideFiles outside_;
-  std::uint32_t awaiting_close_ = 0;
-  std::uint32_t origin_ = 0;
+  std::deque<MirrorFile*> removed_files_;
+  OutsideFiles outside_files_;
+  std::uint32_t files_awaiting_close_ = 0;
+  std::uint32_t command_index_ = 0;
   CallerLocation location_;
   std::string mismatch_;
 };

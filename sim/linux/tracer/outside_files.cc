@@ -8,9 +8,9 @@ void OutsideFiles::NoteWrite(const struct stat& file, bool synced) {
   if (empty) states_.erase(file.st_ino);
   const State state = StateOf(file);
   if (state == State::kSynced && !synced) {
-    states_[file.st_ino] = empty ? State::kUnsynced : State::kMixed;
+    states_[file.st_ino] = empty ? State::kUnsynced : State::kPartlySynced;
   } else if (state == State::kUnsynced && synced) {
-    states_[file.st_ino] = State::kMixed;
+    states_[file.st_ino] = State::kPartlySynced;
   }
 }
 

@@ -13,10 +13,10 @@ namespace wringer::sim {
 class OutsideFiles {
  public:
   enum class State : std::uint8_t {
-    kSynced,    // all bytes are synced, or the file is unchanged
-    kUnsynced,  // none of its bytes are synced
-    kMixed,     // some of its bytes are synced
-    kMapped,    // its bytes may change without a call
+    kSynced,        // all bytes are synced, or the file is unchanged
+    kUnsynced,      // none of its bytes are synced
+    kPartlySynced,  // some of its bytes are synced
+    kMapped,        // its bytes may change without a call
   };
 
   // Only files on the device of the directory can be moved into it.

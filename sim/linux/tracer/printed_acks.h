@@ -15,50 +15,51 @@
 
 namespace wringer::sim {
 
-class PrintedAcks {
+class PrintedAckCollector {
  public:
   // The new object copies each complete line of the file `output` that matches
   // `pattern` to the end of the file `acks`. If the pattern has a group, only
   // the text of the first group is copied. Returns kInvalidArgument if
   // `pattern` is not a valid extended regular expression.
-  static absl::StatusOr<std::unique_ptr<PrintedAcks>> Make(
+  static absl::StatusOr<std::unique_ptr<PrintedAckCollector>> Make(
       const std::string& pattern, int output, std::string acks);
-  ~PrintedAcks() { ::regfree(&pattern_); }
-  PrintedAcks(const PrintedAcks&) = delete;
-  PrintedAcks& operator=(const PrintedAcks&) = delete;
+  ~PrintedAckCollector() { ::regfree(&pattern_); }
+  PrintedAckCollector(const PrintedAckCollector&) = delete;
+  PrintedAckCollector& operator=(const PrintedAckCollector&) = delete;
 
   bool IsOutput(const struct stat& file) const {
-    return file.st_ino == file_.st_ino && file.st_dev == file_.st_dev;
+    return file.st_ino == output_status_.st_ino &&
+           file.st_dev == output_status_.st_dev;
   }
-  // Copies the matching lines that were printed since the last Copy.
-  void Copy();
+  // Copies the matching lines that were printed since the last CopyNewAcks.
+  void CopyNewAcks();
   // Call it after the output may have been truncated ("> /dev/stdout").
-  void NoteSize();
+  void NotePossibleTruncation();
   std::uint64_t bytes_read() const { return bytes_read_; }
   // True if the last line is an acknowledgement, but has no newline.
   bool EndsInAck() const {
-    return !line_.empty() &&
-           ::regexec(&pattern_, line_.c_str(), 0, nullptr, 0) == 0;
+    return !partial_line_.empty() &&
+           ::regexec(&pattern_, partial_line_.c_str(), 0, nullptr, 0) == 0;
   }
   // True if the program seems to buffer its output, so that the tracer sees
   // acknowledgements too late. The signs are several acknowledgements in one
   // write, or one acknowledgement in a large write that ends in the middle of a
   // line.
-  bool buffered() const { return buffered_; }
+  bool output_seems_buffered() const { return output_seems_buffered_; }
 
  private:
-  PrintedAcks(int output, std::string acks)
-      : output_(output), acks_(std::move(acks)) {}
+  PrintedAckCollector(int output, std::string acks)
+      : output_descriptor_(output), acks_path_(std::move(acks)) {}
   // Copies the line and returns true if it is an acknowledgement.
   bool CopyIfAck(const std::string& line);
 
-  const int output_;
-  const std::string acks_;
-  struct stat file_{};
+  const int output_descriptor_;
+  const std::string acks_path_;
+  struct stat output_status_{};
   regex_t pattern_{};
   std::uint64_t bytes_read_ = 0;
-  bool buffered_ = false;
-  std::string line_;  // the incomplete last line
+  bool output_seems_buffered_ = false;
+  std::string partial_line_;  // the incomplete last line
 };
 
 }  // namespace wringer::sim

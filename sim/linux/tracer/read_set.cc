@@ -6,7 +6,7 @@ namespace wringer::sim {
 
 ReadSet ReadSet::Everything() {
   ReadSet all;
-  all.everything_ = true;
+  all.may_read_everything_ = true;
   return all;
 }
 
@@ -15,40 +15,42 @@ void ReadSet::Add(Slice report) {
        report.remove_prefix(end + 1)) {
     if (end == 0) continue;
     const Slice path = report.substr(1, end - 1);
-    switch (static_cast<Use>(report.front())) {
-      case Use::kLookedUp:
-        looked_up_.emplace(path);
+    switch (static_cast<AccessKind>(report.front())) {
+      case AccessKind::kLookedUp:
+        looked_up_paths_.emplace(path);
         break;
-      case Use::kOpened:
-        opened_.emplace(path);
+      case AccessKind::kOpened:
+        opened_files_.emplace(path);
         break;
-      case Use::kListed:
-        listed_.emplace(path);
+      case AccessKind::kListed:
+        listed_directories_.emplace(path);
         break;
-      case Use::kOutside:
-        outside_.emplace(path);
+      case AccessKind::kOutside:
+        outside_files_.emplace(path);
         break;
       default:
-        everything_ = true;
+        may_read_everything_ = true;
     }
   }
 }
 
 bool ReadSet::DependsOnName(const std::string& path) const {
-  return DependsOnStatus(path) || listed_.contains(ParentDirectoryOf(path));
+  return DependsOnStatus(path) ||
+         listed_directories_.contains(ParentDirectoryOf(path));
 }
 
 bool ReadSet::DependsOnStatus(const std::string& path) const {
-  return everything_ || looked_up_.contains(path);
+  return may_read_everything_ || looked_up_paths_.contains(path);
 }
 
 bool ReadSet::DependsOnBytes(const std::string& path) const {
-  return everything_ || opened_.contains(path);
+  return may_read_everything_ || opened_files_.contains(path);
 }
 
 std::size_t ReadSet::size() const {
-  if (everything_) return ~std::size_t{0};
-  return looked_up_.size() + opened_.size() + listed_.size();
+  if (may_read_everything_) return ~std::size_t{0};
+  return looked_up_paths_.size() + opened_files_.size() +
+         listed_directories_.size();
 }
 
 }  // namespace wringer::sim

@@ -16,7 +16,7 @@ class ReadSet {
  public:
   // ReadWatcher writes each read as one of these letters, a path and a zero
   // byte.
-  enum class Use : char {
+  enum class AccessKind : char {
     kLookedUp = 's',  // whether it exists; its size and attributes
     kOpened = 'o',    // its bytes
     kListed = 'l',    // the names in this directory
@@ -33,17 +33,17 @@ class ReadSet {
   bool DependsOnStatus(const std::string& path) const;
   bool DependsOnBytes(const std::string& path) const;
   // True if any file may have been read.
-  bool everything() const { return everything_; }
+  bool may_read_everything() const { return may_read_everything_; }
   // Grows whenever the result of one of the queries above may have changed.
   std::size_t size() const;
-  const std::set<std::string>& outside() const { return outside_; }
+  const std::set<std::string>& outside_files() const { return outside_files_; }
 
  private:
-  bool everything_ = false;
-  std::set<std::string> looked_up_;
-  std::set<std::string> opened_;
-  std::set<std::string> listed_;
-  std::set<std::string> outside_;
+  bool may_read_everything_ = false;
+  std::set<std::string> looked_up_paths_;
+  std::set<std::string> opened_files_;
+  std::set<std::string> listed_directories_;
+  std::set<std::string> outside_files_;
 };
 
 }  // namespace wringer::sim

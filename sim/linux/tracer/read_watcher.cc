@@ -18,7 +18,7 @@
 namespace wringer::sim {
 namespace {
 
-using Use = ReadSet::Use;
+using Use = ReadSet::AccessKind;
 
 constexpr int kMaxSymlinks = 40;  // as in Linux
 constexpr int kNoArgument = -1;
@@ -127,7 +127,8 @@ bool IsDirectory(const std::string& path) {
 }
 
 // Puts the names of `path` on the stack `left`, so that the first is on top.
-void PushNames(const std::string& path, std::vector<std::string>* left) {
+void PushPathComponents(const std::string& path,
+                        std::vector<std::string>* left) {
   const std::vector<std::string> names =
       absl::StrSplit(path, '/', absl::SkipEmpty());
   left->insert(left->end(), names.rbegin(), names.rend());
@@ -136,9 +137,9 @@ void PushNames(const std::string& path, std::vector<std::string>* left) {
 }  // namespace
 
 ReadWatcher::ReadWatcher(const std::string& directory, int report)
-    : directory_(CanonicalPath(directory)), report_(report) {}
+    : directory_(CanonicalPath(directory)), report_descriptor_(report) {}
 
-std::vector<sock_filter> ReadWatcher::Filter() {
+std::vector<sock_filter> ReadWatcher::SeccompFilter() {
   std::vector<int> calls;
   for (const PathSyscall& call : kPathSyscalls) calls.push_back(call.number);
   return MakeFilterForSyscalls(calls);
@@ -148,7 +149,7 @@ bool ReadWatcher::Attach(pid_t command) {
   // If /proc could not be mounted, it shows the ids of another namespace.
   const bool has_proc = LinkTarget("/proc/self") == absl::StrCat(::getpid());
   if (has_proc && StartTracing(command)) return true;
-  Write(Use::kUnknown, "");
+  ReportRead(Use::kUnknown, "");
   return false;
 }
 
@@ -162,11 +163,12 @@ void ReadWatcher::OnSyscall(pid_t thread) {
   if (::ptrace(PTRACE_GET_SYSCALL_INFO, thread, sizeof info, &info) <= 0)
     return;
   if (info.seccomp.ret_data == kOtherArchSyscall)
-    return Write(Use::kUnknown, "");
+    return ReportRead(Use::kUnknown, "");
   const auto& a = info.seccomp.args;
   for (const PathSyscall& call : kPathSyscalls) {
     if (call.number != int(info.seccomp.nr)) continue;
-    if (call.access == Access::kUnknownAccess) return Write(Use::kUnknown, "");
+    if (call.access == Access::kUnknownAccess)
+      return ReportRead(Use::kUnknown, "");
     std::string path = ".";
     if (call.access == Access::kSocket) {
       path = ReadSocketPath(thread, a[1], a[2]);
@@ -178,12 +180,12 @@ void ReadWatcher::OnSyscall(pid_t thread) {
         thread, call.from == kNoArgument ? AT_FDCWD : int(a[call.from]), path);
     const bool opens = call.access == Access::kOpen;
     const std::uint64_t flags = opens ? a[call.path + 1] : 0;
-    if (!IsInside(path)) {
+    if (!IsInTestedDirectory(path)) {
       const bool only_writes =
           (flags & O_ACCMODE) == O_WRONLY || (flags & O_TRUNC) != 0;
       if (!only_writes) NoteOutsideRead(path);
     } else if (call.access == Access::kMove && IsDirectory(path)) {
-      Write(Use::kUnknown, "");
+      ReportRead(Use::kUnknown, "");
     } else if (call.access == Access::kNames) {
       NoteInsideRead(Use::kListed, path);
     } else if (opens || call.access == Access::kBytes ||
@@ -201,11 +203,11 @@ std::string ReadWatcher::Resolve(pid_t thread, int from,
         absl::StrCat("/proc/", thread,
                      from == AT_FDCWD ? "/cwd" : absl::StrCat("/fd/", from));
     at = LinkTarget(start);
-    if (at.empty()) Write(Use::kUnknown, "");
+    if (at.empty()) ReportRead(Use::kUnknown, "");
     if (at == "/") at.clear();
   }
   std::vector<std::string> left;
-  PushNames(path, &left);
+  PushPathComponents(path, &left);
   for (int links = 0; !left.empty();) {
     std::string name = std::move(left.back());
     left.pop_back();
@@ -215,39 +217,39 @@ std::string ReadWatcher::Resolve(pid_t thread, int from,
       name = absl::StrCat(thread);
     }
     const std::string next = absl::StrCat(at, "/", name);
-    if (IsInside(next)) NoteInsideRead(Use::kLookedUp, next);
+    if (IsInTestedDirectory(next)) NoteInsideRead(Use::kLookedUp, next);
     const std::string target = LinkTarget(next);
     if (target.empty() || ++links > kMaxSymlinks) {
       at = next;
       continue;
     }
     if (target.front() == '/') at.clear();
-    PushNames(target, &left);
+    PushPathComponents(target, &left);
   }
   return at;
 }
 
-bool ReadWatcher::IsInside(const std::string& path) const {
+bool ReadWatcher::IsInTestedDirectory(const std::string& path) const {
   return absl::StartsWith(path, directory_) &&
          (path.size() == directory_.size() || path[directory_.size()] == '/');
 }
 
 void ReadWatcher::NoteInsideRead(Use use, const std::string& path) {
-  Write(use, path == directory_ ? "/" : path.substr(directory_.size()));
+  ReportRead(use, path == directory_ ? "/" : path.substr(directory_.size()));
 }
 
 void ReadWatcher::NoteOutsideRead(const std::string& path) {
   struct stat stat;
   if (absl::StartsWith(path, "/proc/")) return;
   if (::stat(path.c_str(), &stat) == 0 && S_ISREG(stat.st_mode)) {
-    Write(Use::kOutside, path);
+    ReportRead(Use::kOutside, path);
   }
 }
 
-void ReadWatcher::Write(Use use, const std::string& path) {
+void ReadWatcher::ReportRead(Use use, const std::string& path) {
   const std::string line = static_cast<char>(use) + path;
-  if (!written_.insert(line).second) return;
-  (void)!::write(report_, line.c_str(), line.size() + 1);
+  if (!reported_reads_.insert(line).second) return;
+  (void)!::write(report_descriptor_, line.c_str(), line.size() + 1);
 }
 
 }  // namespace wringer::sim

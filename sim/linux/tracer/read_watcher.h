@@ -21,7 +21,7 @@ class ReadWatcher {
   ReadWatcher(const std::string& directory, int report);
 
   // The command must install this filter, but only if Attach succeeded.
-  static std::vector<sock_filter> Filter();
+  static std::vector<sock_filter> SeccompFilter();
   // Returns false if `command` cannot be watched. The report then says that it
   // may have read anything.
   bool Attach(pid_t command);
@@ -34,14 +34,14 @@ class ReadWatcher {
   // Follows `path` as the kernel does, and notes each name on the way. Returns
   // the absolute path without symbolic links. `from`: a descriptor or AT_FDCWD.
   std::string Resolve(pid_t thread, int from, const std::string& path);
-  bool IsInside(const std::string& path) const;
-  void NoteInsideRead(ReadSet::Use use, const std::string& path);
+  bool IsInTestedDirectory(const std::string& path) const;
+  void NoteInsideRead(ReadSet::AccessKind use, const std::string& path);
   void NoteOutsideRead(const std::string& path);
-  void Write(ReadSet::Use use, const std::string& path);
+  void ReportRead(ReadSet::AccessKind use, const std::string& path);
 
   const std::string directory_;
-  const int report_;
-  std::set<std::string> written_;
+  const int report_descriptor_;
+  std::set<std::string> reported_reads_;
 };
 
 }  // namespace wringer::sim

@@ -45,12 +45,12 @@ void ApplyEdit(RecordingEdit edit, Recording* recording) {
   auto added = edit.added.begin();
   for (std::size_t i = 0; i <= old.size(); ++i) {
     for (; added != edit.added.end() && added->first == i; ++added) {
-      added->second.covers = all.size();
+      added->second.covered_operations = all.size();
       all.push_back(std::move(added->second));
     }
     moved.push_back(all.size());
     if (i == old.size() || edit.removed.contains(i)) continue;
-    old[i].covers = moved[old[i].covers];
+    old[i].covered_operations = moved[old[i].covered_operations];
     all.push_back(std::move(old[i]));
   }
   for (std::size_t& call : recording->allocating_syscalls) call = moved[call];
@@ -64,23 +64,23 @@ FileAttributes::Type TypeOfMode(std::uint32_t mode) {
   return S_ISFIFO(mode) ? Type::kPipe : Type::kFile;
 }
 
-std::string Pack(const FileAttributes& attributes) {
+std::string PackAttributes(const FileAttributes& attributes) {
   std::string out(1, static_cast<char>(attributes.type));
   PutField(absl::StrCat(attributes.mode), &out);
   PutField(absl::StrCat(attributes.user), &out);
   PutField(absl::StrCat(attributes.group), &out);
-  PutField(absl::StrCat(attributes.modified), &out);
+  PutField(absl::StrCat(attributes.modified_ns), &out);
   PutField(absl::StrCat(attributes.file), &out);
-  PutField(absl::StrCat(attributes.changes), &out);
+  PutField(absl::StrCat(attributes.change_count), &out);
   PutField(attributes.target, &out);
-  for (const auto& [name, value] : attributes.extended) {
+  for (const auto& [name, value] : attributes.xattrs) {
     PutField(name, &out);
     PutField(value, &out);
   }
   return out;
 }
 
-FileAttributes Unpack(Slice packed) {
+FileAttributes UnpackAttributes(Slice packed) {
   WR_CHECK(!packed.empty());
   FileAttributes out;
   out.type = static_cast<FileAttributes::Type>(packed.front());
@@ -88,13 +88,13 @@ FileAttributes Unpack(Slice packed) {
   out.mode = TakeNumber<std::uint32_t>(&packed);
   out.user = TakeNumber<std::uint32_t>(&packed);
   out.group = TakeNumber<std::uint32_t>(&packed);
-  out.modified = TakeNumber<std::int64_t>(&packed);
+  out.modified_ns = TakeNumber<std::int64_t>(&packed);
   out.file = TakeNumber<FileNumber>(&packed);
-  out.changes = TakeNumber<std::uint64_t>(&packed);
+  out.change_count = TakeNumber<std::uint64_t>(&packed);
   out.target = std::string(TakeField(&packed));
   while (!packed.empty()) {
     std::string name(TakeField(&packed));
-    out.extended.emplace_back(std::move(name), TakeField(&packed));
+    out.xattrs.emplace_back(std::move(name), TakeField(&packed));
   }
   return out;
 }
@@ -111,9 +111,9 @@ std::string DisplayPath(const std::string& path) {
 
 std::string Describe(const FileOperation& op) {
   std::string path = DisplayPath(op.path);
-  if (!op.synced.is_whole()) {
-    path = absl::StrCat("bytes ", op.synced.low, " to ", op.synced.high, " of ",
-                        path);
+  if (!op.synced_range.is_whole()) {
+    path = absl::StrCat("bytes ", op.synced_range.low, " to ",
+                        op.synced_range.high, " of ", path);
   }
   switch (op.kind) {
     case Kind::kCreate:
@@ -124,11 +124,12 @@ std::string Describe(const FileOperation& op) {
       if (op.moved_in)
         return absl::StrCat("move of a file from outside to ", path);
       return absl::StrCat(
-          op.first_name ? "creation of " : "creation of the link ", path);
+          op.is_first_link ? "creation of " : "creation of the link ", path);
     case Kind::kRename:
-      return absl::StrCat("rename of ", path, " to ", DisplayPath(op.to));
+      return absl::StrCat("rename of ", path, " to ", DisplayPath(op.new_path));
     case Kind::kExchange:
-      return absl::StrCat("exchange of ", path, " and ", DisplayPath(op.to));
+      return absl::StrCat("exchange of ", path, " and ",
+                          DisplayPath(op.new_path));
     case Kind::kRemove:
       return absl::StrCat("removal of ", path);
     case Kind::kWrite:
@@ -152,7 +153,7 @@ std::string Describe(const FileOperation& op) {
       return op.file == 0 ? "failed sync"
                           : absl::StrCat("failed fsync of ", path);
     case Kind::kAck:
-      return absl::StrCat(op.answered ? "response that led to the " : "",
+      return absl::StrCat(op.is_backdated ? "response that led to the " : "",
                           "acknowledgement of \"", op.data, "\"");
   }
   return path;

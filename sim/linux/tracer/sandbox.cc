@@ -94,15 +94,16 @@ void EnterNamespaces(unsigned long flags, uid_t user, gid_t group) {
                              const std::vector<sock_filter>& filter) {
   const int nothing = ::open("/dev/null", O_RDWR);
   ::dup2(nothing, 0);
-  ::dup2(options.output < 0 ? nothing : options.output, 1);
+  ::dup2(options.output_descriptor < 0 ? nothing : options.output_descriptor,
+         1);
   ::dup2(1, 2);
   for (const auto& [name, value] : options.environment) {
     ::setenv(name.c_str(), value.c_str(), 1);
   }
-  if (options.open_files > 0) {
+  if (options.max_open_files > 0) {
     rlimit limit{};
     ::getrlimit(RLIMIT_NOFILE, &limit);
-    limit.rlim_cur = options.open_files;
+    limit.rlim_cur = options.max_open_files;
     ::setrlimit(RLIMIT_NOFILE, &limit);
   }
   if (::chdir(options.directory.c_str()) != 0) {
@@ -142,20 +143,24 @@ void EndCommandOnSigterm() {
   if (flags == 0) EndCommandOnSigterm();
   ::prctl(PR_SET_PDEATHSIG, flags == 0 ? SIGTERM : SIGKILL);
   char byte = 0;
-  if (options.start_gate >= 0 && ::read(options.start_gate, &byte, 1) != 1)
+  if (options.start_gate_descriptor >= 0 &&
+      ::read(options.start_gate_descriptor, &byte, 1) != 1)
     ::_exit(1);
   if (flags != 0) EnterNamespaces(flags, user, group);
   if (options.prepare) {
     const std::string problem = options.prepare();
-    if (!problem.empty()) Fail(options.output, problem);
+    if (!problem.empty()) Fail(options.output_descriptor, problem);
   }
   int attached[2] = {-1, -1};  // one byte: 1 if the command is watched
-  if (options.reads >= 0 && ::pipe2(attached, O_CLOEXEC) != 0) {
-    Fail(options.output, absl::StrCat("pipe: ", std::strerror(errno)));
+  if (options.read_report_descriptor >= 0 &&
+      ::pipe2(attached, O_CLOEXEC) != 0) {
+    Fail(options.output_descriptor,
+         absl::StrCat("pipe: ", std::strerror(errno)));
   }
   const pid_t command = ::fork();
   if (command < 0) {
-    Fail(options.output, absl::StrCat("fork: ", std::strerror(errno)));
+    Fail(options.output_descriptor,
+         absl::StrCat("fork: ", std::strerror(errno)));
   }
   if (command == 0) {
     ::setsid();
@@ -163,12 +168,14 @@ void EndCommandOnSigterm() {
     // and so cannot kill this process group.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
     const bool watched = ::read(attached[0], &byte, 1) == 1 && byte == 1;
-    RunCommand(options, watched ? ReadWatcher::Filter() : options.filter);
+    RunCommand(options,
+               watched ? ReadWatcher::SeccompFilter() : options.seccomp_filter);
   }
   running_command = command;
   std::optional<ReadWatcher> watcher;
-  if (options.reads >= 0) {
-    byte = watcher.emplace(options.directory, options.reads).Attach(command);
+  if (options.read_report_descriptor >= 0) {
+    byte = watcher.emplace(options.directory, options.read_report_descriptor)
+               .Attach(command);
     (void)!::write(attached[1], &byte, 1);
   }
   int status = 0;

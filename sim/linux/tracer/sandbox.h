@@ -24,19 +24,20 @@ struct ShellCommand {
 };
 
 struct SandboxOptions : ShellCommand {
-  int output = -1;  // stdout and stderr; -1: /dev/null
+  int output_descriptor = -1;  // stdout and stderr; -1: /dev/null
   // Called in the new process, inside its mount namespace, before the command
   // starts. Returns an error message, or "" on success.
   std::function<std::string()> prepare{};
   // The seccomp filter for a traced command; empty if it is not traced.
-  std::vector<sock_filter> filter{};
+  std::vector<sock_filter> seccomp_filter{};
   // The command starts when a byte can be read from this descriptor. -1: start
   // at once.
-  int start_gate = -1;
+  int start_gate_descriptor = -1;
   // A descriptor that gets what the command reads (read_watcher.h). -1: the
-  // command is not watched. REQUIRES: -1 if there is a `filter`.
-  int reads = -1;
-  std::uint64_t open_files = 0;  // limit of descriptors; 0: as in this process
+  // command is not watched. REQUIRES: -1 if there is a `seccomp_filter`.
+  int read_report_descriptor = -1;
+  // Limit of descriptors; 0: as in this process.
+  std::uint64_t max_open_files = 0;
 };
 
 // If the command could not be started, the process exits with

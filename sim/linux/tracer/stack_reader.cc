@@ -53,7 +53,7 @@ bool IsStandardLibrary(const std::string& file, const std::string& function) {
 
 std::string TextOrEmpty(const char* text) { return text ? text : ""; }
 
-Dwarf_Word NumberOf(Dwarf_Die* entry, unsigned name) {
+Dwarf_Word DwarfAttributeNumber(Dwarf_Die* entry, unsigned name) {
   Dwarf_Attribute attribute;
   Dwarf_Word number = 0;
   dwarf_formudata(dwarf_attr(entry, name, &attribute), &number);
@@ -132,9 +132,10 @@ class DebugFile {
       }
       if (functions.size() <= 1) return "";
       Dwarf_Die* const inlined = &functions.back();
-      file = TextOrEmpty(dwarf_filesrc(
-          files, NumberOf(inlined, DW_AT_call_file), nullptr, nullptr));
-      line = int(NumberOf(inlined, DW_AT_call_line));
+      file = TextOrEmpty(
+          dwarf_filesrc(files, DwarfAttributeNumber(inlined, DW_AT_call_file),
+                        nullptr, nullptr));
+      line = int(DwarfAttributeNumber(inlined, DW_AT_call_line));
     }
   }
 
@@ -241,9 +242,10 @@ class StackReader::Unwinder {
 StackReader::StackReader(Recording* recording) : recording_(*recording) {}
 StackReader::~StackReader() = default;
 
-std::vector<CodeAddress> StackReader::Read(pid_t thread) {
+std::vector<CodeAddress> StackReader::ReadCallers(pid_t thread) {
   std::unique_ptr<Unwinder>& unwinder = unwinders_[thread];
-  if (!unwinder) unwinder = std::make_unique<Unwinder>(thread, &has_lines_);
+  if (!unwinder)
+    unwinder = std::make_unique<Unwinder>(thread, &file_has_debug_info_);
   std::vector<CodeAddress> found;
   std::vector<std::string>& files = recording_.code_files;
   for (const auto& [path, address] : unwinder->Callers()) {
@@ -259,14 +261,14 @@ void StackReader::Forget(pid_t thread) { unwinders_.erase(thread); }
 void FindSourceLines(Recording* recording) {
   std::map<std::uint32_t, DebugFile> files;
   for (FileOperation& op : recording->operations) {
-    for (const CodeAddress& caller : op.place.callers) {
-      if (!op.place.line.empty()) break;
+    for (const CodeAddress& caller : op.caller_location.callers) {
+      if (!op.caller_location.source_line.empty()) break;
       DebugFile& file =
           files.try_emplace(caller.file, recording->code_files[caller.file])
               .first->second;
-      op.place.line = file.LineAt(caller.offset);
+      op.caller_location.source_line = file.LineAt(caller.offset);
     }
-    op.place.callers.clear();
+    op.caller_location.callers.clear();
   }
 }
 

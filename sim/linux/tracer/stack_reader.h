@@ -22,7 +22,7 @@ class StackReader {
   // Returns the callers that are in files with debug information, the innermost
   // first, without those in system libraries and interpreters. REQUIRES: this
   // process traces `thread`, and it is stopped.
-  std::vector<CodeAddress> Read(pid_t thread);
+  std::vector<CodeAddress> ReadCallers(pid_t thread);
   // Call it when `thread` has ended or executes another program.
   void Forget(pid_t thread);
 
@@ -31,7 +31,7 @@ class StackReader {
 
   Recording& recording_;
   std::map<pid_t, std::unique_ptr<Unwinder>> unwinders_;
-  StringMap<bool> has_lines_;  // by the path of an executable file
+  StringMap<bool> file_has_debug_info_;  // by the path of an executable file
 };
 
 // Replaces the callers of each recorded operation by one source line, such as

@@ -34,7 +34,7 @@ absl::Status SystemError(const std::string& path) {
 FileAttributes AttributesOf(const DurableImage& state, const std::string& path,
                             Type type) {
   const std::string packed = state.Attributes(path);
-  if (!packed.empty()) return Unpack(packed);
+  if (!packed.empty()) return UnpackAttributes(packed);
   FileAttributes standard;
   standard.type = type;
   if (type == Type::kDirectory) standard.mode = 0755;
@@ -67,12 +67,12 @@ void ApplyAttributes(const FileAttributes& attributes,
   (void)!::lchown(path.c_str(), attributes.user, attributes.group);
   if (attributes.type != Type::kLink) {
     ::chmod(path.c_str(), attributes.mode);
-    for (const auto& [name, value] : attributes.extended) {
+    for (const auto& [name, value] : attributes.xattrs) {
       ::setxattr(path.c_str(), name.c_str(), value.data(), value.size(), 0);
     }
   }
-  const timespec time{attributes.modified / 1'000'000'000,
-                      attributes.modified % 1'000'000'000};
+  const timespec time{attributes.modified_ns / 1'000'000'000,
+                      attributes.modified_ns % 1'000'000'000};
   const timespec times[2] = {time, time};
   ::utimensat(AT_FDCWD, path.c_str(), times, AT_SYMLINK_NOFOLLOW);
 }
@@ -192,7 +192,7 @@ FileAttributes UnprivilegedAttributes(const FileAttributes& original,
       (original.mode & 0755) | (type == Type::kDirectory ? 0700 : 0600);
   harmless.user = ::geteuid();
   harmless.group = ::getegid();
-  harmless.modified = original.modified;
+  harmless.modified_ns = original.modified_ns;
   if (type == Type::kLink) harmless.target = original.target;
   return harmless;
 }
@@ -203,7 +203,8 @@ DurableImage WithoutPrivileges(const DurableImage& state) {
   DurableImage safe;
   const auto set = [&](const std::string& path, const FileAttributes& original,
                        Type type) {
-    safe.SetAttributes(path, Pack(UnprivilegedAttributes(original, type)));
+    safe.SetAttributes(path,
+                       PackAttributes(UnprivilegedAttributes(original, type)));
   };
   set("/", AttributesOf(state, "/", Type::kDirectory), Type::kDirectory);
   for (const std::string& path : state.directories()) {
@@ -265,8 +266,8 @@ absl::Status WriteState(const DurableImage& state, const std::string& directory,
   return absl::OkStatus();
 }
 
-std::string DifferenceFrom(const DurableImage& state,
-                           const std::string& directory) {
+std::string DescribeStateDifference(const DurableImage& state,
+                                    const std::string& directory) {
   std::set<std::string> left;
   for (const std::string& path : state.directories()) left.insert(path);
   for (const auto& [path, contents] : state.files()) left.insert(path);

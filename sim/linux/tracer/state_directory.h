@@ -24,8 +24,8 @@ DurableImage WithoutPrivileges(const DurableImage& state);
 // Returns "" if `directory` has exactly the names of `state`, and each file has
 // the same type, bytes, mode and target (of a symbolic link). Otherwise
 // describes the first difference.
-std::string DifferenceFrom(const DurableImage& state,
-                           const std::string& directory);
+std::string DescribeStateDifference(const DurableImage& state,
+                                    const std::string& directory);
 
 // Removes everything in `directory`, but not the directory itself.
 void ClearDirectory(const std::string& directory);

@@ -17,7 +17,7 @@
 namespace wringer::sim {
 namespace {
 
-using OpenFile = LostWrites::OpenFile;
+using OpenFile = WritebackErrors::OpenFile;
 
 bool ShareDescriptors(pid_t a, pid_t b) {
   return a == b || ::syscall(SYS_kcmp, a, b, KCMP_FILES, 0, 0) == 0;
@@ -59,8 +59,8 @@ int SyncedDescriptor(const TracedSyscall& call) {
 
 }  // namespace
 
-void LostWrites::Add(FileNumber file, std::vector<OpenFile> open,
-                     std::optional<OpenFile> reported) {
+void WritebackErrors::Add(FileNumber file, std::vector<OpenFile> open,
+                          std::optional<OpenFile> reported) {
   if (reported) {
     std::erase_if(
         open, [&](const OpenFile& o) { return IsSameOpenFile(o, *reported); });
@@ -68,12 +68,12 @@ void LostWrites::Add(FileNumber file, std::vector<OpenFile> open,
   losses_.push_back({file, std::move(open), reported.has_value()});
 }
 
-bool LostWrites::Report(FileNumber file, const OpenFile& caller) {
+bool WritebackErrors::TakeError(FileNumber file, const OpenFile& caller) {
   bool fails = false;
   for (Loss& loss : losses_) {
     if (loss.file != file) continue;
     const std::size_t waited = std::erase_if(
-        loss.unreported,
+        loss.unreported_descriptors,
         [&](const OpenFile& o) { return IsSameOpenFile(o, caller); });
     fails |= waited > 0 || !loss.reported;
     loss.reported = true;
@@ -81,52 +81,54 @@ bool LostWrites::Report(FileNumber file, const OpenFile& caller) {
   return fails;
 }
 
-void LostWrites::NoteClose(const OpenFile& closed) {
+void WritebackErrors::NoteClose(const OpenFile& closed) {
   for (Loss& loss : losses_) {
-    std::erase_if(loss.unreported, [&](const OpenFile& o) {
+    std::erase_if(loss.unreported_descriptors, [&](const OpenFile& o) {
       return o.descriptor == closed.descriptor &&
              ShareDescriptors(o.thread, closed.thread);
     });
   }
 }
 
-std::optional<long> SyscallFaultInjector::ResultOf(
+std::optional<long> SyscallFaultInjector::InjectedResult(
     const TracedSyscall& call, const std::set<pid_t>& processes) {
   // The tested program lists in a separate file what it acknowledges as
   // durable. Calls on this file do not fail, because it is outside the tested
   // directory. The exception is syncfs, which syncs the tested directory too.
-  if (call.acknowledges && call.number != SYS_syncfs) return std::nullopt;
+  if (call.is_ack_file && call.number != SYS_syncfs) return std::nullopt;
   if (reader_.IsSync(call)) {
-    const std::optional<long> result = ResultOfSync(call, processes);
+    const std::optional<long> result = InjectedSyncResult(call, processes);
     if (result) return result;
   }
   if (!reader_.NeedsSpace(call)) return std::nullopt;
   const std::size_t index = recording_.allocating_syscalls.size();
-  recording_.allocating_syscalls.push_back(mirror_.operations());
-  if (failing_.kind != SyscallFaultPlan::Kind::kDiskFull ||
-      index < failing_.from) {
+  recording_.allocating_syscalls.push_back(mirror_.operation_count());
+  if (plan_.kind != SyscallFaultPlan::Kind::kDiskFull ||
+      index < plan_.first_failing_call) {
     return std::nullopt;
   }
   // The write that fills the disk stores the pages that still fit.
   const std::uint64_t fits =
-      index == failing_.from ? reader_.BytesBeforeLastPage(call) : 0;
+      index == plan_.first_failing_call ? reader_.BytesBeforeLastPage(call) : 0;
   return fits > 0 ? long(fits) : -ENOSPC;
 }
 
-std::optional<long> SyscallFaultInjector::ResultOfSync(
+std::optional<long> SyscallFaultInjector::InjectedSyncResult(
     const TracedSyscall& call, const std::set<pid_t>& processes) {
-  const bool fails = failing_.kind == SyscallFaultPlan::Kind::kSyncFails &&
-                     recording_.sync_syscalls.size() == failing_.from;
-  recording_.sync_syscalls.push_back(mirror_.operations());
+  const bool fails =
+      plan_.kind == SyscallFaultPlan::Kind::kSyncFails &&
+      recording_.sync_syscalls.size() == plan_.first_failing_call;
+  recording_.sync_syscalls.push_back(mirror_.operation_count());
   if (fails) {
     LoseWrites(call, processes);
     // sync() has no result, so it cannot report an error.
     return call.number == SYS_sync ? 0 : -EIO;
   }
-  if (lost_.empty() || call.number == SYS_sync) return std::nullopt;
+  if (writeback_errors_.empty() || call.number == SYS_sync) return std::nullopt;
   const FileNumber file =
       call.number == SYS_syncfs || call.file == nullptr ? 0 : call.file->number;
-  return lost_.Report(file, {call.thread, SyncedDescriptor(call)})
+  return writeback_errors_.TakeError(file,
+                                     {call.thread, SyncedDescriptor(call)})
              ? std::optional<long>(-EIO)
              : std::nullopt;
 }
@@ -137,20 +139,23 @@ void SyscallFaultInjector::LoseWrites(const TracedSyscall& call,
       OpenFile{call.thread, SyncedDescriptor(call)};
   if (call.number == SYS_sync || call.number == SYS_syncfs) {
     for (const FileNumber file : UnsyncedFiles(recording_)) {
-      lost_.Add(file, OpenDescriptorsOf(file, processes), std::nullopt);
+      writeback_errors_.Add(file, OpenDescriptorsOf(file, processes),
+                            std::nullopt);
     }
-    lost_.Add(0, OpenDescriptorsOf(0, processes),
-              call.number == SYS_sync ? std::nullopt : caller);
+    writeback_errors_.Add(0, OpenDescriptorsOf(0, processes),
+                          call.number == SYS_sync ? std::nullopt : caller);
     return mirror_.NoteSync(nullptr, FileOperation::Kind::kFailedSync,
-                            call.covers);
+                            call.preceding_operations);
   }
   // A failed write with O_SYNC loses nothing: the call is skipped, so its bytes
   // are never recorded.
   if (!reader_.IsPlainSync(call)) return;
-  lost_.Add(call.file->number, OpenDescriptorsOf(call.file->number, processes),
-            caller);
-  lost_.Add(0, OpenDescriptorsOf(0, processes), std::nullopt);
-  mirror_.NoteSync(call.file, FileOperation::Kind::kFailedSync, call.covers);
+  writeback_errors_.Add(call.file->number,
+                        OpenDescriptorsOf(call.file->number, processes),
+                        caller);
+  writeback_errors_.Add(0, OpenDescriptorsOf(0, processes), std::nullopt);
+  mirror_.NoteSync(call.file, FileOperation::Kind::kFailedSync,
+                   call.preceding_operations);
 }
 
 // Returns the descriptors that have `file` open. File 0 means any file of the
@@ -179,15 +184,15 @@ std::vector<OpenFile> SyscallFaultInjector::OpenDescriptorsOf(
 }
 
 void SyscallFaultInjector::NoteClose(const TracedSyscall& call) {
-  if (lost_.empty()) return;
+  if (writeback_errors_.empty()) return;
   switch (call.number) {
     case SYS_close:
-      return lost_.NoteClose({call.thread, int(call.arguments[0])});
+      return writeback_errors_.NoteClose({call.thread, int(call.arguments[0])});
 #ifdef SYS_dup2
     case SYS_dup2:
 #endif
     case SYS_dup3:
-      return lost_.NoteClose({call.thread, int(call.arguments[1])});
+      return writeback_errors_.NoteClose({call.thread, int(call.arguments[1])});
     default:
       return;
   }

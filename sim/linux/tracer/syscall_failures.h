@@ -17,18 +17,20 @@
 namespace wringer::sim {
 
 struct SyscallFaultPlan {
-  // kDiskFull: call number `from` and all later calls that need free space
-  // fail. kSyncFails: only sync number `from` fails, and its data is lost.
+  // kDiskFull: call number `first_failing_call` and all later calls that need
+  // free space fail. kSyncFails: only sync number `first_failing_call` fails,
+  // and its data is lost.
   enum class Kind : std::uint8_t { kNone, kDiskFull, kSyncFails };
   Kind kind = Kind::kNone;
-  std::size_t from = 0;  // index in Recording::space_calls or sync_calls
+  // Index in Recording::allocating_syscalls or sync_syscalls.
+  std::size_t first_failing_call = 0;
 };
 
 // Tracks which descriptors must still get an error for lost writes. On Linux,
 // each descriptor that was open at the time of the loss gets the error once, at
 // its next sync. A descriptor that is opened later gets the error only if no
 // descriptor has got it yet (errseq in the kernel, since 4.13; 5.8 for syncfs).
-class LostWrites {
+class WritebackErrors {
  public:
   struct OpenFile {
     pid_t thread = 0;  // any thread of the process
@@ -42,14 +44,14 @@ class LostWrites {
   void Add(FileNumber file, std::vector<OpenFile> open,
            std::optional<OpenFile> reported);
   // True if a sync by this descriptor must fail because of earlier losses.
-  bool Report(FileNumber file, const OpenFile& caller);
+  bool TakeError(FileNumber file, const OpenFile& caller);
   void NoteClose(const OpenFile& closed);
   bool empty() const { return losses_.empty(); }
 
  private:
   struct Loss {
     FileNumber file = 0;
-    std::vector<OpenFile> unreported;
+    std::vector<OpenFile> unreported_descriptors;
     bool reported = false;
   };
   std::vector<Loss> losses_;
@@ -60,7 +62,7 @@ class SyscallFaultInjector {
   // All pointers must outlive this object.
   SyscallFaultInjector(const SyscallFaultPlan& failing, SyscallReader* reader,
                        TracedDirectoryMirror* mirror, Recording* recording)
-      : failing_(failing),
+      : plan_(failing),
         reader_(*reader),
         mirror_(*mirror),
         recording_(*recording) {}
@@ -69,22 +71,22 @@ class SyscallFaultInjector {
   // fail, returns the result that the program gets; the kernel must then skip
   // the call. A result above 0 is a short write: the kernel must write only so
   // many bytes. `processes` are all traced processes.
-  std::optional<long> ResultOf(const TracedSyscall& call,
-                               const std::set<pid_t>& processes);
+  std::optional<long> InjectedResult(const TracedSyscall& call,
+                                     const std::set<pid_t>& processes);
   void NoteClose(const TracedSyscall& call);
 
  private:
-  std::optional<long> ResultOfSync(const TracedSyscall& call,
-                                   const std::set<pid_t>& processes);
+  std::optional<long> InjectedSyncResult(const TracedSyscall& call,
+                                         const std::set<pid_t>& processes);
   void LoseWrites(const TracedSyscall& call, const std::set<pid_t>& processes);
-  std::vector<LostWrites::OpenFile> OpenDescriptorsOf(
+  std::vector<WritebackErrors::OpenFile> OpenDescriptorsOf(
       FileNumber file, const std::set<pid_t>& processes) const;
 
-  const SyscallFaultPlan failing_;
+  const SyscallFaultPlan plan_;
   SyscallReader& reader_;
   TracedDirectoryMirror& mirror_;
   Recording& recording_;
-  LostWrites lost_;
+  WritebackErrors writeback_errors_;
 };
 
 }  // namespace wringer::sim

@@ -23,11 +23,11 @@
 namespace wringer::sim {
 namespace {
 
-const auto kInMemoryPage = std::uint64_t(::getpagesize() - 1);  // a mask
+const auto kPageOffsetMask = std::uint64_t(::getpagesize() - 1);  // a mask
 
 using Kind = FileOperation::Kind;
 
-std::uint64_t ReadNumber(pid_t thread, std::uint64_t address) {
+std::uint64_t ReadTraceeUint64(pid_t thread, std::uint64_t address) {
   std::uint64_t value = 0;
   const std::size_t n = ReadMemory(thread, address, &value, sizeof value);
   return n == sizeof value ? value : 0;
@@ -77,75 +77,80 @@ bool AddsNameOnly(long call) {
 }  // namespace
 
 SyscallReader::SyscallReader(TracedDirectoryMirror* mirror,
-                             const std::string& acks, PrintedAcks* printed)
+                             const std::string& acks,
+                             PrintedAckCollector* printed)
     : mirror_(mirror),
-      printed_(printed),
-      acks_(::open(acks.c_str(), O_RDONLY | O_CLOEXEC)) {
+      printed_acks_(printed),
+      acks_fd_(::open(acks.c_str(), O_RDONLY | O_CLOEXEC)) {
   struct stat stat{};
-  if (::fstat(acks_, &stat) != 0) return;
-  acks_key_ = KeyOf(stat);
-  acks_read_ = std::uint64_t(stat.st_size);
+  if (::fstat(acks_fd_, &stat) != 0) return;
+  acks_file_key_ = KeyOf(stat);
+  acks_bytes_read_ = std::uint64_t(stat.st_size);
 }
 
-SyscallReader::~SyscallReader() { ::close(acks_); }
+SyscallReader::~SyscallReader() { ::close(acks_fd_); }
 
 void SyscallReader::ReadAcks() {
-  if (printed_ != nullptr) printed_->Copy();
+  if (printed_acks_ != nullptr) printed_acks_->CopyNewAcks();
   const std::size_t before = acknowledgements_;
   char buffer[4096];
   ssize_t n = 0;
-  while ((n = ::pread(acks_, buffer, sizeof buffer, off_t(acks_read_))) > 0) {
-    acks_read_ += std::uint64_t(n);
+  while ((n = ::pread(acks_fd_, buffer, sizeof buffer,
+                      off_t(acks_bytes_read_))) > 0) {
+    acks_bytes_read_ += std::uint64_t(n);
     for (const char c : Slice(buffer, std::size_t(n))) {
       if (c != '\n') {
-        line_ += c;
+        partial_ack_line_ += c;
         continue;
       }
       mirror_->RecordMappedWrites(true);
-      mirror_->NoteAck(std::move(line_));
+      mirror_->NoteAck(std::move(partial_ack_line_));
       ++acknowledgements_;
-      line_.clear();
+      partial_ack_line_.clear();
     }
   }
-  if (acknowledgements_ > before + 1) buffered_ = true;
+  if (acknowledgements_ > before + 1) saw_buffered_acks_ = true;
 }
 
 // The program writes a line (an "acknowledgement") to $WRINGER_ACKS to say that
 // its data is durable. If it truncates that file (">" instead of ">>"), reading
 // must continue at the new end.
 void SyscallReader::NoteSizeOfAcks() {
-  if (printed_ != nullptr) printed_->NoteSize();
+  if (printed_acks_ != nullptr) printed_acks_->NotePossibleTruncation();
   struct stat stat;
-  if (::fstat(acks_, &stat) != 0) return;
-  acks_read_ = std::min(acks_read_, std::uint64_t(stat.st_size));
+  if (::fstat(acks_fd_, &stat) != 0) return;
+  acks_bytes_read_ = std::min(acks_bytes_read_, std::uint64_t(stat.st_size));
 }
 
 void SyscallReader::EndAck(std::uint64_t n) {
   const auto bytes_read = [this] {
-    return acks_read_ + (printed_ == nullptr ? 0 : printed_->bytes_read());
+    return acks_bytes_read_ +
+           (printed_acks_ == nullptr ? 0 : printed_acks_->bytes_read());
   };
   const std::uint64_t before = bytes_read();
   ReadAcks();
-  if (bytes_read() - before < n) overwritten_ = true;
+  if (bytes_read() - before < n) saw_overwritten_ack_ = true;
 }
 
 std::string SyscallReader::AckProblem() const {
   struct stat stat;
-  if (overwritten_ || (::fstat(acks_, &stat) == 0 && stat.st_nlink == 0)) {
+  if (saw_overwritten_ack_ ||
+      (::fstat(acks_fd_, &stat) == 0 && stat.st_nlink == 0)) {
     return "the acknowledgements file was overwritten or replaced. "
            "Append to "
            "it, for instance with >>";
   }
-  if (!line_.empty() || (printed_ != nullptr && printed_->EndsInAck())) {
+  if (!partial_ack_line_.empty() ||
+      (printed_acks_ != nullptr && printed_acks_->EndsInAck())) {
     return "the last acknowledgement does not end with a newline";
   }
-  if (printed_ != nullptr && printed_->buffered()) {
+  if (printed_acks_ != nullptr && printed_acks_->output_seems_buffered()) {
     return "many lines were printed at once, so the output is probably "
            "buffered. Flush after each line. If the lines are one "
            "acknowledgement, let "
            "--ack match only the last line";
   }
-  if (!buffered_) return "";
+  if (!saw_buffered_acks_) return "";
   return "many lines were written to $WRINGER_ACKS at once, so the file is "
          "probably buffered. Flush after each line. If the lines are one "
          "acknowledgement, write them as one line";
@@ -190,11 +195,11 @@ MirrorFile* SyscallReader::FileAt(pid_t thread, std::uint64_t at,
   return FileNamed(thread, at, ReadString(thread, path), follow);
 }
 
-SyscallReader::Position SyscallReader::PositionOf(pid_t thread,
-                                                  std::uint64_t descriptor) {
+SyscallReader::DescriptorInfo SyscallReader::DescriptorInfoOf(
+    pid_t thread, std::uint64_t descriptor) {
   const std::string text =
       ReadText(absl::StrCat("/proc/", thread, "/fdinfo/", int(descriptor)));
-  Position position;
+  DescriptorInfo position;
   std::uint64_t offset = 0;
   unsigned flags = 0;
   // NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range
@@ -254,27 +259,28 @@ bool SyscallReader::BeginOnDescriptor(TracedSyscall* call,
   // Bytes in a pipe are not stored, and the write may wait for a reader.
   if (S_ISFIFO(stat.st_mode) && WritesBytes(call->number)) return false;
   call->file = mirror_->Find(KeyOf(stat));
-  call->acknowledges = KeyOf(stat) == acks_key_ ||
-                       (printed_ != nullptr && printed_->IsOutput(stat));
+  call->is_ack_file =
+      KeyOf(stat) == acks_file_key_ ||
+      (printed_acks_ != nullptr && printed_acks_->IsOutput(stat));
   if (call->number == SYS_syncfs) {
-    if (call->file == nullptr && !mirror_->outside().IsOnDevice(stat)) {
+    if (call->file == nullptr && !mirror_->outside_files().IsOnDevice(stat)) {
       return false;
     }
-    mirror_->outside().NoteSyncOfAll();
+    mirror_->outside_files().NoteSyncOfAll();
     return true;
   }
-  if (call->file != nullptr || call->acknowledges) return true;
-  BeginOutside(*call, descriptor, stat);
+  if (call->file != nullptr || call->is_ack_file) return true;
+  BeginOnOutsideFile(*call, descriptor, stat);
   return false;
 }
 
-void SyscallReader::BeginOutside(const TracedSyscall& call,
-                                 std::uint64_t descriptor,
-                                 const struct stat& file) {
+void SyscallReader::BeginOnOutsideFile(const TracedSyscall& call,
+                                       std::uint64_t descriptor,
+                                       const struct stat& file) {
   if (WritesBytes(call.number) || call.number == SYS_ftruncate) {
     mirror_->NoteOutsideFile(file, DescriptorPath(call.thread, descriptor));
   }
-  OutsideFiles& outside = mirror_->outside();
+  OutsideFiles& outside = mirror_->outside_files();
   if (!outside.CanMoveIn(file)) return;
   if (IsPlainSync(call)) return outside.NoteSync(file);
   if (call.number == SYS_ftruncate || call.number == SYS_ioctl) {
@@ -284,7 +290,8 @@ void SyscallReader::BeginOutside(const TracedSyscall& call,
   const bool each = call.number == SYS_pwritev2 &&
                     (call.arguments[5] & (RWF_SYNC | RWF_DSYNC)) != 0;
   outside.NoteWrite(
-      file, each || (PositionOf(call.thread, descriptor).flags & O_DSYNC) != 0);
+      file,
+      each || (DescriptorInfoOf(call.thread, descriptor).flags & O_DSYNC) != 0);
 }
 
 // The written text is a path, a zero byte, and the script's source line
@@ -297,11 +304,11 @@ void SyscallReader::NoteSourceLine(const TracedSyscall& call) {
       line.size(),
       call.arguments[2] -
           std::min<std::uint64_t>(call.arguments[2], path.size() + 1)));
-  lines_[path] = std::move(line);
+  source_lines_by_path_[path] = std::move(line);
 }
 
 std::string SyscallReader::TakeSourceLine(const TracedSyscall& call) {
-  if (lines_.empty()) return "";
+  if (source_lines_by_path_.empty()) return "";
   const auto& a = call.arguments;
   // Find the first argument that is a path. In calls such as openat(), it comes
   // after a directory descriptor.
@@ -312,37 +319,38 @@ std::string SyscallReader::TakeSourceLine(const TracedSyscall& call) {
     at = at && call.number != without;
   }
 #endif
-  const auto found = lines_.find(ReadString(call.thread, a[at ? 1 : 0]));
-  if (found == lines_.end()) return "";
+  const auto found =
+      source_lines_by_path_.find(ReadString(call.thread, a[at ? 1 : 0]));
+  if (found == source_lines_by_path_.end()) return "";
   std::string line = std::move(found->second);
-  lines_.erase(found);
+  source_lines_by_path_.erase(found);
   return line;
 }
 
 // The sync also covers earlier writes through mappings, so record them first.
 void SyscallReader::BeginSync(TracedSyscall* call) {
   mirror_->RecordMappedWrites(true);
-  call->covers = mirror_->operations();
+  call->preceding_operations = mirror_->operation_count();
 }
 
 void SyscallReader::BeginMmap(const TracedSyscall& call) {
   const auto& a = call.arguments;
   struct stat stat;
   if (::stat(DescriptorPath(call.thread, a[4]).c_str(), &stat) != 0) return;
-  const int flags = PositionOf(call.thread, a[4]).flags;
+  const int flags = DescriptorInfoOf(call.thread, a[4]).flags;
   if ((flags & O_ACCMODE) != O_RDWR) return;
   const bool writable = (a[2] & PROT_WRITE) != 0;
   if (MirrorFile* file = mirror_->Find(KeyOf(stat))) {
     mirror_->NoteMapping(*file, writable);
   } else if (writable) {
     mirror_->NoteOutsideFile(stat, DescriptorPath(call.thread, a[4]));
-    if (mirror_->outside().CanMoveIn(stat))
-      mirror_->outside().NoteMapping(stat);
+    if (mirror_->outside_files().CanMoveIn(stat))
+      mirror_->outside_files().NoteMapping(stat);
   }
 }
 
 bool SyscallReader::Begin(TracedSyscall* call) {
-  call->covers = mirror_->operations();
+  call->preceding_operations = mirror_->operation_count();
   const auto& a = call->arguments;
   switch (call->number) {
     case SYS_write:
@@ -371,15 +379,16 @@ bool SyscallReader::Begin(TracedSyscall* call) {
       BeginSync(call);
       return true;
     case SYS_sync:
-      mirror_->outside().NoteSyncOfAll();
+      mirror_->outside_files().NoteSyncOfAll();
       BeginSync(call);
       return true;
     case SYS_msync:
       if ((a[2] & MS_SYNC) == 0 || a[1] == 0) return false;
-      call->file = FileMappedAt(call->thread, a[0], &call->synced.low);
+      call->file = FileMappedAt(call->thread, a[0], &call->synced_range.low);
       if (call->file == nullptr) return false;
       // The kernel syncs whole pages, which may be larger than the disk's.
-      call->synced.high = call->synced.low + ((a[1] - 1) | kInMemoryPage) + 1;
+      call->synced_range.high =
+          call->synced_range.low + ((a[1] - 1) | kPageOffsetMask) + 1;
       BeginSync(call);
       return true;
     case SYS_copy_file_range:
@@ -400,11 +409,10 @@ bool SyscallReader::Begin(TracedSyscall* call) {
     case SYS_dup2:  // closes its second argument
 #endif
     case SYS_dup3:
-      if (mirror_->awaits_close()) {
-        const bool second = call->number != SYS_close;
-        if (MirrorFile* file = FileOf(call->thread, a[second ? 1 : 0])) {
-          mirror_->NoteClose(*file);
-        }
+      if (!mirror_->awaits_close()) return false;
+      if (MirrorFile* file =
+              FileOf(call->thread, a[call->number == SYS_close ? 0 : 1])) {
+        mirror_->NoteClose(*file);
       }
       return false;
     default:
@@ -412,7 +420,7 @@ bool SyscallReader::Begin(TracedSyscall* call) {
   }
 }
 
-bool SyscallReader::MayWait(const TracedSyscall& call) {
+bool SyscallReader::MayBlock(const TracedSyscall& call) {
   const auto& a = call.arguments;
   std::optional<struct stat> opened;
   switch (call.number) {
@@ -498,8 +506,8 @@ bool SyscallReader::IsSync(const TracedSyscall& call) {
       call.number == SYS_copy_file_range || call.number == SYS_splice;
   const bool each =
       call.number == SYS_pwritev2 && (a[5] & (RWF_SYNC | RWF_DSYNC)) != 0;
-  return each ||
-         (PositionOf(call.thread, a[copies ? 2 : 0]).flags & O_DSYNC) != 0;
+  return each || (DescriptorInfoOf(call.thread, a[copies ? 2 : 0]).flags &
+                  O_DSYNC) != 0;
 }
 
 bool SyscallReader::NeedsSpace(const TracedSyscall& call) {
@@ -521,7 +529,8 @@ bool SyscallReader::NeedsSpace(const TracedSyscall& call) {
 #endif
     case SYS_openat:
     case SYS_openat2:
-      flags = call.number == SYS_openat ? a[2] : ReadNumber(call.thread, a[2]);
+      flags = call.number == SYS_openat ? a[2]
+                                        : ReadTraceeUint64(call.thread, a[2]);
       directory = a[0];
       path = a[1];
       break;
@@ -537,14 +546,14 @@ bool SyscallReader::NeedsSpace(const TracedSyscall& call) {
   if (TracedDirectoryMirror::Child(*added.directory, added.name) != nullptr)
     return false;
   return !AddsNameOnly(call.number) ||
-         MustGrow(added.directory->name_bytes, added.name);
+         DirectoryMustGrow(added.directory->entry_bytes, added.name);
 }
 
 std::uint64_t SyscallReader::BytesBeforeLastPage(const TracedSyscall& call) {
   const auto& a = call.arguments;
   if (call.number != SYS_write && call.number != SYS_pwrite64) return 0;
   if (call.file == nullptr || a[2] == 0) return 0;
-  const Position position = PositionOf(call.thread, a[0]);
+  const DescriptorInfo position = DescriptorInfoOf(call.thread, a[0]);
   const std::uint64_t low = (position.flags & O_APPEND) != 0
                                 ? call.file->bytes.size()
                             : call.number == SYS_write ? position.offset
@@ -565,12 +574,12 @@ void SyscallReader::End(const TracedSyscall& call, std::int64_t result,
     case SYS_pwrite64:
     case SYS_pwritev:
     case SYS_pwritev2:
-      if (call.acknowledges) return EndAck(n);
+      if (call.is_ack_file) return EndAck(n);
       return EndWrite(call, n);
     case SYS_sendfile:
     case SYS_copy_file_range:
     case SYS_splice:
-      if (call.acknowledges) return ReadAcks();
+      if (call.is_ack_file) return ReadAcks();
       return EndCopy(call, n);
     case SYS_ftruncate:
       if (call.file != nullptr) mirror_->NoteSize(*call.file);
@@ -615,7 +624,7 @@ void SyscallReader::End(const TracedSyscall& call, std::int64_t result,
 void SyscallReader::EndWrite(const TracedSyscall& call, std::uint64_t n) {
   if (call.file == nullptr || n == 0) return;
   const auto& a = call.arguments;
-  const Position position = PositionOf(call.thread, a[0]);
+  const DescriptorInfo position = DescriptorInfoOf(call.thread, a[0]);
   bool at_offset = call.number != SYS_write && call.number != SYS_writev;
   if (call.number == SYS_pwritev2 && std::int64_t(a[3]) == -1)
     at_offset = false;
@@ -634,16 +643,17 @@ void SyscallReader::EndWrite(const TracedSyscall& call, std::uint64_t n) {
 void SyscallReader::NoteSyncOfWrite(MirrorFile* file, ByteRange written,
                                     int open_flags, std::uint64_t flags) {
   if ((open_flags & O_SYNC) == O_SYNC || (flags & RWF_SYNC) != 0) {
-    mirror_->NoteSync(file, Kind::kSync, mirror_->operations(), written);
+    mirror_->NoteSync(file, Kind::kSync, mirror_->operation_count(), written);
   } else if ((open_flags & O_DSYNC) != 0 || (flags & RWF_DSYNC) != 0) {
-    mirror_->NoteSync(file, Kind::kDataSync, mirror_->operations(), written);
+    mirror_->NoteSync(file, Kind::kDataSync, mirror_->operation_count(),
+                      written);
   }
 }
 
 void SyscallReader::EndKilledSyscall(const TracedSyscall& call) {
   // A sync changes no file, and other calls may be running beside it.
   if (IsPlainSync(call)) return;
-  if (call.acknowledges) return ReadAcks();
+  if (call.is_ack_file) return ReadAcks();
   if (call.file == nullptr) return mirror_->Rescan();
   mirror_->NoteAppends(*call.file);
   mirror_->NoteSize(*call.file);
@@ -656,9 +666,9 @@ void SyscallReader::EndCopy(const TracedSyscall& call, std::uint64_t n) {
   const auto& a = call.arguments;
   const bool to_offset = call.number != SYS_sendfile && a[3] != 0;
   const std::uint64_t target = call.number == SYS_sendfile ? a[0] : a[2];
-  const Position position = PositionOf(call.thread, target);
+  const DescriptorInfo position = DescriptorInfoOf(call.thread, target);
   const std::uint64_t end =
-      to_offset ? ReadNumber(call.thread, a[3]) : position.offset;
+      to_offset ? ReadTraceeUint64(call.thread, a[3]) : position.offset;
   mirror_->NoteWrite(*call.file, end - n, end, false);
   NoteSyncOfWrite(call.file, {end - n, end}, position.flags, 0);
 }
@@ -696,7 +706,7 @@ void SyscallReader::EndSync(const TracedSyscall& call) {
                     all    ? Kind::kSyncAll
                     : data ? Kind::kDataSync
                            : Kind::kSync,
-                    call.covers, call.synced);
+                    call.preceding_operations, call.synced_range);
 }
 
 void SyscallReader::EndOpen(const TracedSyscall& call, std::int64_t result) {
@@ -704,7 +714,7 @@ void SyscallReader::EndOpen(const TracedSyscall& call, std::int64_t result) {
   const std::string link = DescriptorPath(call.thread, descriptor);
   if (MirrorFile* known = FileOf(call.thread, descriptor)) {
     mirror_->NoteSize(*known);  // O_TRUNC
-    if (known->names > 0) return;
+    if (known->link_count > 0) return;
   }
   struct stat stat;
   if (::stat(link.c_str(), &stat) != 0 || !S_ISREG(stat.st_mode)) return;
@@ -737,7 +747,7 @@ void SyscallReader::EndRename(const TracedSyscall& call, bool alone) {
     return;
   }
   MirrorFile* file = TracedDirectoryMirror::Child(*from.directory, from.name);
-  if (alone && file != nullptr) mirror_->Compare(*file);
+  if (alone && file != nullptr) mirror_->CompareWithRecording(*file);
   mirror_->NoteRename(*from.directory, from.name, to.directory, to.name,
                       exchange);
 }
@@ -771,7 +781,7 @@ void SyscallReader::EndPathSyscall(const TracedSyscall& call, bool alone) {
   if (removed.directory == nullptr) return;
   MirrorFile* file =
       TracedDirectoryMirror::Child(*removed.directory, removed.name);
-  if (alone && file != nullptr) mirror_->Compare(*file);
+  if (alone && file != nullptr) mirror_->CompareWithRecording(*file);
   mirror_->NoteRemoval(*removed.directory, removed.name);
 }
 

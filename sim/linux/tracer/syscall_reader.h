@@ -22,15 +22,16 @@ struct TracedSyscall {
   pid_t thread = 0;
   long number = 0;  // SYS_write, ...
   std::array<std::uint64_t, 6> arguments{};
-  CallerLocation place;
+  CallerLocation caller_location;
   // ---- filled in by Begin ----
   // The file of the call's descriptor (for msync: of its address). Null if
   // there is none, or if the file is outside the tested directory.
   MirrorFile* file = nullptr;
-  bool acknowledges = false;  // the descriptor is the file of acknowledgements
-  std::size_t covers = 0;     // operations completed before the call
-  ByteRange synced;           // the range that msync syncs
-  bool shortened = false;     // the tracer has lowered the count of this write
+  bool is_ack_file = false;  // the descriptor is the file of acknowledgements
+  std::size_t preceding_operations = 0;  // operations completed before the call
+  ByteRange synced_range;                // the range that msync syncs
+  // The tracer has lowered the count of this write.
+  bool write_shortened = false;
 };
 
 class SyscallReader {
@@ -38,7 +39,7 @@ class SyscallReader {
   // `acks`: the file whose lines are acknowledgements. REQUIRES: it exists.
   // `printed` may be null.
   SyscallReader(TracedDirectoryMirror* mirror, const std::string& acks,
-                PrintedAcks* printed);
+                PrintedAckCollector* printed);
   ~SyscallReader();
   SyscallReader(const SyscallReader&) = delete;
   SyscallReader& operator=(const SyscallReader&) = delete;
@@ -47,7 +48,7 @@ class SyscallReader {
   // needed.
   bool Begin(TracedSyscall* call);
   // True if the call may block, waiting for another process or for the disk.
-  bool MayWait(const TracedSyscall& call);
+  bool MayBlock(const TracedSyscall& call);
   // True if the call makes bytes durable. This includes writes with O_SYNC.
   bool IsSync(const TracedSyscall& call);
   // Like IsSync, but false for writes.
@@ -81,7 +82,7 @@ class SyscallReader {
     MirrorFile* directory = nullptr;
     std::string name;
   };
-  struct Position {
+  struct DescriptorInfo {
     std::uint64_t offset = 0;  // after the call
     int flags = 0;             // the flags of open()
   };
@@ -90,8 +91,8 @@ class SyscallReader {
   // call does neither.
   DirectoryEntry EntryAddedBy(const TracedSyscall& call);
   bool BeginOnDescriptor(TracedSyscall* call, std::uint64_t descriptor);
-  void BeginOutside(const TracedSyscall& call, std::uint64_t descriptor,
-                    const struct stat& file);
+  void BeginOnOutsideFile(const TracedSyscall& call, std::uint64_t descriptor,
+                          const struct stat& file);
   void BeginSync(TracedSyscall* call);
   void NoteSizeOfAcks();
   void EndAck(std::uint64_t n);
@@ -121,19 +122,20 @@ class SyscallReader {
   // of `address`.
   MirrorFile* FileMappedAt(pid_t thread, std::uint64_t address,
                            std::uint64_t* offset);
-  Position PositionOf(pid_t thread, std::uint64_t descriptor);
+  DescriptorInfo DescriptorInfoOf(pid_t thread, std::uint64_t descriptor);
 
   TracedDirectoryMirror* mirror_;
-  PrintedAcks* const printed_;
+  PrintedAckCollector* const printed_acks_;
   // Source lines of scripts, by the path that the program gave to the kernel.
-  StringMap<std::string> lines_;
-  int acks_ = -1;
-  FileKey acks_key_;
-  std::uint64_t acks_read_ = 0;
-  std::string line_;  // the last, incomplete line of the acks file
+  StringMap<std::string> source_lines_by_path_;
+  int acks_fd_ = -1;
+  FileKey acks_file_key_;
+  std::uint64_t acks_bytes_read_ = 0;
+  std::string partial_ack_line_;  // the last, incomplete line of the acks file
   std::size_t acknowledgements_ = 0;
-  bool buffered_ = false;     // several acknowledgements arrived at once
-  bool overwritten_ = false;  // an acknowledgement was not appended at the end
+  bool saw_buffered_acks_ = false;  // several acknowledgements arrived at once
+  // An acknowledgement was not appended at the end.
+  bool saw_overwritten_ack_ = false;
 };
 
 }  // namespace wringer::sim

@@ -35,11 +35,11 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kMaxCommandLineBytes =
-    120;  // characters of a command line
+// Characters of a command line.
+constexpr std::size_t kMaxCommandLineBytes = 120;
 // Unwinding is slow. So of the calls that change no name, such as writes, only
 // this many get a source line.
-constexpr std::size_t kMaxOtherStacks = 2000;
+constexpr std::size_t kMaxDataSyscallStacks = 2000;
 
 // Raises the limit of open descriptors, because the mirror keeps every file
 // open. Returns the old limit.
@@ -163,14 +163,14 @@ class Alarm {
 
 class Tracer {
  public:
-  Tracer(const TraceOptions& options, std::unique_ptr<PrintedAcks> printed,
-         Recording* recording)
+  Tracer(const TraceOptions& options,
+         std::unique_ptr<PrintedAckCollector> printed, Recording* recording)
       : options_(options),
         recording_(*recording),
         mirror_(options.directory, recording),
         printed_(std::move(printed)),
-        reader_(&mirror_, options.acks, printed_.get()),
-        failures_(options.failing, &reader_, &mirror_, recording),
+        reader_(&mirror_, options.acks_path, printed_.get()),
+        failures_(options.fault_plan, &reader_, &mirror_, recording),
         backdater_(recording),
         stacks_(recording) {}
 
@@ -210,10 +210,10 @@ class Tracer {
     if (printed_ != nullptr) {
       sandbox.environment.emplace_back("PYTHONUNBUFFERED", "1");
     }
-    sandbox.output = options_.output;
-    sandbox.filter = MakeSyscallFilter();
-    sandbox.start_gate = start_gate[0];
-    sandbox.open_files = open_files;
+    sandbox.output_descriptor = options_.output_fd;
+    sandbox.seccomp_filter = MakeSyscallFilter();
+    sandbox.start_gate_descriptor = start_gate[0];
+    sandbox.max_open_files = open_files;
     WR_ASSIGN_OR_RETURN(init_pid_, StartInSandbox(sandbox));
     ::close(start_gate[0]);
     // SIGKILL also wakes a thread that is stopped for the tracer. Its memory
@@ -255,7 +255,7 @@ class Tracer {
       std::string command = CommandLineOf(process);
       if (Kill(process) && !exiting_.contains(process) &&
           !recording_.timed_out) {
-        recording_.left_running.push_back(std::move(command));
+        recording_.leftover_processes.push_back(std::move(command));
       }
     }
   }
@@ -325,7 +325,7 @@ class Tracer {
     origins_.erase(thread);
     if (processes_.erase(thread) > 0) mirror_.NoteExit();
     stacks_.Forget(thread);
-    backdater_.NoteEnd(thread);
+    backdater_.NoteThreadExit(thread);
     if (thread == command_ && !command_ended_) OnCommandEnd();
     if (thread != init_pid_) return;
     recording_.exit_code =
@@ -347,7 +347,7 @@ class Tracer {
       return NextAction::kContinue;
     }
     if (info.seccomp.ret_data == kAsyncIoSyscall) {
-      recording_.asynchronous = true;
+      recording_.requested_async_io = true;
       if (!SkipSyscall(thread, -ENOSYS)) NoteUntracked("asynchronous I/O");
       return NextAction::kContinue;
     }
@@ -356,7 +356,7 @@ class Tracer {
     call.number = long(info.seccomp.nr);
     std::copy(std::begin(info.seccomp.args), std::end(info.seccomp.args),
               call.arguments.begin());
-    mirror_.set_origin(OriginOf(thread));
+    mirror_.set_command_index(OriginOf(thread));
     failures_.NoteClose(call);
     if (info.seccomp.ret_data == kSendSyscall || !reader_.Begin(&call)) {
       backdater_.NoteSyscall(call);
@@ -366,9 +366,10 @@ class Tracer {
     FindSourceLocation(&call);
     if (options_.on_sync && reader_.IsSync(call)) options_.on_sync();
     if (options_.on_rename && IsRename(call.number)) options_.on_rename();
-    const std::optional<long> instead = failures_.ResultOf(call, processes_);
+    const std::optional<long> instead =
+        failures_.InjectedResult(call, processes_);
     if (instead && *instead > 0) {
-      call.shortened = SetWriteCount(thread, std::uint64_t(*instead));
+      call.write_shortened = SetWriteCount(thread, std::uint64_t(*instead));
     } else if (instead && SkipSyscall(thread, *instead)) {
       return NextAction::kContinue;
     }
@@ -378,21 +379,22 @@ class Tracer {
 
   void FindSourceLocation(TracedSyscall* call) {
     if (ChangesNames(call->number)) {
-      call->place.line = reader_.TakeSourceLine(*call);
-      if (!call->place.line.empty()) return;
-    } else if (call->file == nullptr || ++other_stacks_ > kMaxOtherStacks) {
+      call->caller_location.source_line = reader_.TakeSourceLine(*call);
+      if (!call->caller_location.source_line.empty()) return;
+    } else if (call->file == nullptr ||
+               ++other_stacks_ > kMaxDataSyscallStacks) {
       return;
     }
-    call->place.callers = stacks_.Read(call->thread);
+    call->caller_location.callers = stacks_.ReadCallers(call->thread);
   }
 
   // True if `call` must wait. Calls that change files run one at a time, so
   // that they finish in the order of their changes. A call that may block
-  // (MayWait) does not delay the others.
+  // (MayBlock) does not delay the others.
   bool MustWait(const TracedSyscall& call) {
-    if (in_progress_.empty() || reader_.MayWait(call)) return false;
+    if (in_progress_.empty() || reader_.MayBlock(call)) return false;
     return absl::c_any_of(in_progress_, [this](const auto& other) {
-      return !reader_.MayWait(other.second);
+      return !reader_.MayBlock(other.second);
     });
   }
 
@@ -408,11 +410,11 @@ class Tracer {
     const TracedSyscall call = found->second;
     in_progress_.erase(found);
     // The program expects that a call does not change this register.
-    if (call.shortened) SetWriteCount(thread, call.arguments[2]);
+    if (call.write_shortened) SetWriteCount(thread, call.arguments[2]);
     if (info.exit.is_error != 0) return;
     if (call.number == SYS_socketpair) return backdater_.NoteSocketPair(call);
-    mirror_.set_origin(OriginOf(thread));
-    mirror_.set_location(call.place);
+    mirror_.set_command_index(OriginOf(thread));
+    mirror_.set_location(call.caller_location);
     const std::size_t acknowledgements = reader_.acknowledgements();
     reader_.End(call, info.exit.rval, in_progress_.empty());
     mirror_.set_location({});
@@ -433,7 +435,7 @@ class Tracer {
   }
 
   void NoteUntracked(std::string what) {
-    auto& all = recording_.untracked;
+    auto& all = recording_.untracked_actions;
     if (!absl::c_linear_search(all, what)) {
       all.push_back(std::move(what));
     }
@@ -442,7 +444,7 @@ class Tracer {
   const TraceOptions& options_;
   Recording& recording_;
   TracedDirectoryMirror mirror_;
-  std::unique_ptr<PrintedAcks> printed_;
+  std::unique_ptr<PrintedAckCollector> printed_;
   SyscallReader reader_;
   SyscallFaultInjector failures_;
   AckBackdater backdater_;
@@ -462,11 +464,11 @@ class Tracer {
 }  // namespace
 
 absl::Status TraceProgram(const TraceOptions& options, Recording* recording) {
-  std::unique_ptr<PrintedAcks> printed;
-  if (!options.printed_acks.empty()) {
-    WR_ASSIGN_OR_RETURN(
-        printed,
-        PrintedAcks::Make(options.printed_acks, options.output, options.acks));
+  std::unique_ptr<PrintedAckCollector> printed;
+  if (!options.printed_ack_pattern.empty()) {
+    WR_ASSIGN_OR_RETURN(printed, PrintedAckCollector::Make(
+                                     options.printed_ack_pattern,
+                                     options.output_fd, options.acks_path));
   }
   return Tracer(options, std::move(printed), recording).Run();
 }

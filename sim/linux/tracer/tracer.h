@@ -20,12 +20,12 @@ namespace wringer::sim {
 struct TraceOptions : ShellCommand {
   // Each line that the program writes to this file is an "acknowledgement": it
   // claims that some data is now durable.
-  std::string acks{};
-  // A regular expression; empty: none. Lines of `output` that match it are
-  // acknowledgements too (see PrintedAcks::Make). Needs `output`.
-  std::string printed_acks{};
-  int output = -1;  // descriptor for stdout and stderr of the command
-  SyscallFaultPlan failing{};
+  std::string acks_path{};
+  // A regular expression; empty: none. Lines of `output_fd` that match it are
+  // acknowledgements too (see PrintedAckCollector::Make). Needs `output_fd`.
+  std::string printed_ack_pattern{};
+  int output_fd = -1;  // descriptor for stdout and stderr of the command
+  SyscallFaultPlan fault_plan{};
   int timeout_seconds = 0;  // timeout for the command; 0: none
   // Called after each acknowledgement, while the process that made it is
   // stopped. May be empty.
@@ -36,8 +36,8 @@ struct TraceOptions : ShellCommand {
 };
 
 // Blocks until the command has ended. kFailedPrecondition: this system does not
-// permit ptrace. kInvalidArgument: `printed_acks` is invalid. kDataLoss: the
-// recording does not match the directory, so this program cannot be tested.
+// permit ptrace. kInvalidArgument: `printed_ack_pattern` is invalid. kDataLoss:
+// the recording does not match the directory, so this program cannot be tested.
 absl::Status TraceProgram(const TraceOptions& options, Recording* recording);
 
 }  // namespace wringer::sim

@@ -42,13 +42,14 @@ void CheckBounds(const Scenario& s, DiagnosticsByPath* diagnostics) {
         "raise run.settle, or lower converges");
   }
   // Capsules are not checked, because shrinking may have left only one node.
-  if (e.converges && TraitsOf(s).one_copy &&
+  if (e.converges && TraitsOf(s).has_single_copy &&
       !diagnostics->IsWritten("capsule")) {
     diagnostics->Error("expect.converges",
                        "`converges` requires more than one replica",
                        "remove `converges`, or raise cluster.nodes");
   }
-  if (e.lag.max && TraitsOf(s).one_copy && !diagnostics->IsWritten("capsule")) {
+  if (e.lag.max && TraitsOf(s).has_single_copy &&
+      !diagnostics->IsWritten("capsule")) {
     diagnostics->Error("expect.lag", "`lag` requires more than one replica",
                        "remove `lag`, or raise cluster.nodes");
   }

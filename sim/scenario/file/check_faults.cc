@@ -38,8 +38,9 @@ void CheckTargets(const Scenario& s, const std::vector<Target>& targets,
 
 using Ids = std::map<std::string, std::size_t>;
 
-void CheckId(Slice id, const Ids& ids, Slice self, const std::string& path,
-             DiagnosticsByPath* diagnostics) {
+void CheckFaultReference(Slice id, const Ids& ids, Slice self,
+                         const std::string& path,
+                         DiagnosticsByPath* diagnostics) {
   if (ids.find(std::string(id)) == ids.end()) {
     std::vector<Slice> known;
     for (const auto& [name, index] : ids) {
@@ -92,17 +93,20 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
       }
       return;
     case FaultTrigger::Kind::kFault:
-      CheckId(trigger.fault, ids, fault.id, when + ".fault", diagnostics);
+      CheckFaultReference(trigger.fault, ids, fault.id, when + ".fault",
+                          diagnostics);
       break;
-    case FaultTrigger::Kind::kEnd:
-      CheckId(trigger.fault, ids, fault.id, when + ".ended", diagnostics);
+    case FaultTrigger::Kind::kFaultEnd:
+      CheckFaultReference(trigger.fault, ids, fault.id, when + ".ended",
+                          diagnostics);
       break;
     case FaultTrigger::Kind::kRole:
       if (!HasRoles(s)) {
-        diagnostics->Error(when + ".role",
-                           absl::StrCat("the ", SchemaOf(s).WordsFor(s).model,
-                                        " model has no leader or followers"),
-                           "wait for an event or a time instead");
+        diagnostics->Error(
+            when + ".role",
+            absl::StrCat("the ", SchemaOf(s).DescriptionOf(s).model,
+                         " model has no leader or followers"),
+            "wait for an event or a time instead");
       }
       break;
     case FaultTrigger::Kind::kLog:
@@ -127,7 +131,7 @@ void CheckTrigger(const Scenario& s, const FaultSpec& fault, const Ids& ids,
     if (trigger.node->kind == Target::Kind::kRole &&
         (trigger.node->role == Role::kOthers ||
          trigger.node->role == Role::kMinority ||
-         trigger.node->role == Role::kSame)) {
+         trigger.node->role == Role::kTriggerNode)) {
       diagnostics->Error(when + ".node",
                          absl::StrCat("a trigger cannot watch \"",
                                       NameOf(trigger.node->role), "\""),
@@ -160,8 +164,9 @@ bool IsOneNode(const Target& target) {
           absl::c_linear_search(kOne, target.role));
 }
 
-void CheckVictims(const Scenario& s, const FaultSpec& fault,
-                  const std::string& path, DiagnosticsByPath* diagnostics) {
+void CheckFaultTargets(const Scenario& s, const FaultSpec& fault,
+                       const std::string& path,
+                       DiagnosticsByPath* diagnostics) {
   CheckTargets(s, fault.nodes, path + ".node", diagnostics);
   const PartitionParams& p = fault.partition;
   for (std::size_t i = 0; i < p.sides.size(); ++i) {
@@ -189,14 +194,14 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
           at, absl::StrCat(NameOf(fault.kind), " faults cannot target clients"),
           "only partition, link and pause faults accept \"c1\" and "
           "\"clients\"");
-    } else if (target == Target::Of(Role::kSame) &&
+    } else if (target == Target::Of(Role::kTriggerNode) &&
                fault.trigger.kind == FaultTrigger::Kind::kAt) {
       diagnostics->Error(at, "target \"same\" requires a `when` trigger",
                          "use `when` instead of `at`, or name a node");
     } else if (NeedsLeader(target) && !HasRoles(s)) {
       diagnostics->Warning(
           at,
-          absl::StrCat("the ", SchemaOf(s).WordsFor(s).model,
+          absl::StrCat("the ", SchemaOf(s).DescriptionOf(s).model,
                        " model has no \"", NameOf(target.role),
                        "\": this fault affects no node"),
           "name a node, \"any\" or \"minority\" to have an effect with every "
@@ -205,8 +210,8 @@ void CheckVictims(const Scenario& s, const FaultSpec& fault,
   }
 }
 
-void CheckBackup(const FaultSpec& fault, const std::string& path,
-                 DiagnosticsByPath* diagnostics) {
+void CheckOldDiskDuration(const FaultSpec& fault, const std::string& path,
+                          DiagnosticsByPath* diagnostics) {
   if (fault.kind != FaultKind::kOldDisk || fault.duration) return;
   diagnostics->Error(path + ".do", "this old-disk fault needs `for`",
                      "add the age of the backup: for = \"500ms\"");
@@ -232,8 +237,8 @@ void CheckHungCalls(const IoCalls& on, const std::string& path,
                      "use io-error, or \"sync\"");
 }
 
-void CheckCalls(const FaultSpec& fault, const std::string& path,
-                DiagnosticsByPath* diagnostics) {
+void CheckIoCalls(const FaultSpec& fault, const std::string& path,
+                  DiagnosticsByPath* diagnostics) {
   if (fault.kind == FaultKind::kIoHang) {
     CheckHungCalls(fault.on, path, diagnostics);
   } else if (fault.on.journal &&
@@ -246,8 +251,8 @@ void CheckCalls(const FaultSpec& fault, const std::string& path,
 }
 
 // Reports a node that is on two sides of one partition.
-void CheckSides(const FaultSpec& fault, const std::string& path,
-                DiagnosticsByPath* diagnostics) {
+void CheckPartitionSides(const FaultSpec& fault, const std::string& path,
+                         DiagnosticsByPath* diagnostics) {
   std::vector<const Target*> seen;
   const auto& sides = fault.partition.sides;
   for (std::size_t i = 0; i < sides.size(); ++i) {
@@ -268,7 +273,7 @@ void CheckSides(const FaultSpec& fault, const std::string& path,
   }
 }
 
-void CheckRandom(const Scenario& s, DiagnosticsByPath* diagnostics) {
+void CheckRandomFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
   if (!s.faults.random) {
     return;
   }
@@ -341,7 +346,7 @@ void CheckRepetitions(const Scenario& s, const FaultSpec& fault,
                      DurationText(s.run.length)),
         "lower `times` or `every`, or raise run.length");
   }
-  const bool lasts = !InfoOf(fault.kind).instant;
+  const bool lasts = !InfoOf(fault.kind).is_instant;
   if (lasts && (!fault.duration || fault.duration->high >= *fault.every)) {
     diagnostics->Error(path + ".every", "the fault repeats before it has ended",
                        "give it a `for` that is shorter than `every`");
@@ -374,17 +379,18 @@ void CheckFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
     CheckTrigger(s, fault, ids, path, diagnostics);
     CheckServiceClock(fault.trigger, path, diagnostics);
     CheckRepetitions(s, fault, path, diagnostics);
-    CheckVictims(s, fault, path, diagnostics);
-    CheckSides(fault, path, diagnostics);
-    CheckCalls(fault, path, diagnostics);
-    CheckBackup(fault, path, diagnostics);
+    CheckFaultTargets(s, fault, path, diagnostics);
+    CheckPartitionSides(fault, path, diagnostics);
+    CheckIoCalls(fault, path, diagnostics);
+    CheckOldDiskDuration(fault, path, diagnostics);
     CheckForeignDisk(s, fault, path, diagnostics);
     for (std::size_t j = 0; j < fault.faults.size(); ++j) {
-      CheckId(fault.faults[j], ids, fault.id,
-              ItemPath(path + ".faults", j, *diagnostics), diagnostics);
+      CheckFaultReference(fault.faults[j], ids, fault.id,
+                          ItemPath(path + ".faults", j, *diagnostics),
+                          diagnostics);
     }
   }
-  CheckRandom(s, diagnostics);
+  CheckRandomFaults(s, diagnostics);
 }
 
 }  // namespace wringer::sim

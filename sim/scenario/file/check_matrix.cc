@@ -8,7 +8,7 @@
 namespace wringer::sim {
 namespace {
 
-bool IsVariable(const Table& top, const DocEntry& entry, DiagnosticLog* log) {
+bool CheckAxisKey(const Table& top, const DocEntry& entry, DiagnosticLog* log) {
   const Field* field = FindField(top, entry.key);
   if (field == nullptr) {
     log->Error(entry.span, absl::StrCat("unknown key `", entry.key, "`"),
@@ -34,7 +34,7 @@ void CheckMatrix(const Table& top, const DocValue& document,
   }
   if (const DocEntry* axes = matrix->value.Find("axes")) {
     for (const DocEntry& axis : axes->value.entries) {
-      if (!IsVariable(top, axis, log)) {
+      if (!CheckAxisKey(top, axis, log)) {
         continue;
       }
       for (const DocValue& value : axis.value.items) {
@@ -45,7 +45,7 @@ void CheckMatrix(const Table& top, const DocValue& document,
   }
   if (const DocEntry* baseline = matrix->value.Find("baseline")) {
     for (const DocEntry& entry : baseline->value.entries) {
-      if (IsVariable(top, entry, log)) {
+      if (CheckAxisKey(top, entry, log)) {
         Scenario scratch;
         BindValue(top, entry.key, entry.value, &scratch, log);
       }

@@ -46,8 +46,8 @@ void CheckTriggerCycles(const std::vector<FaultSpec>& timeline,
   }
 }
 
-void CheckCount(const FaultSpec& fault, const std::string& path,
-                DiagnosticsByPath* diagnostics) {
+void CheckTriggerCount(const FaultSpec& fault, const std::string& path,
+                       DiagnosticsByPath* diagnostics) {
   if (!WaitsForFault(fault.trigger) || fault.trigger.count <= 1) return;
   diagnostics->Error(
       path + ".when",
@@ -68,7 +68,7 @@ bool TargetsNonReplica(const std::vector<Target>& targets) {
 
 // In a cluster with one node: true if the fault may affect a link to the
 // clients or to a config service.
-bool HitsOutsideLink(const Scenario& s, const FaultSpec& fault) {
+bool AffectsExternalLink(const Scenario& s, const FaultSpec& fault) {
   const PartitionParams& p = fault.partition;
   const LinkParams& link = fault.link;
   const bool isolates = fault.kind == FaultKind::kPartition &&
@@ -109,7 +109,7 @@ void CheckHasEffect(const Scenario& s, const FaultSpec& fault,
             FormatQuantity(std::int64_t(s.disk.capacity), Dimension::kSize),
             ", so this disk-full has no effect"),
         "lower `spare`");
-  } else if (links && s.cluster.nodes == 1 && !HitsOutsideLink(s, fault)) {
+  } else if (links && s.cluster.nodes == 1 && !AffectsExternalLink(s, fault)) {
     diagnostics->Error(
         path + ".do",
         absl::StrCat(
@@ -120,26 +120,29 @@ void CheckHasEffect(const Scenario& s, const FaultSpec& fault,
 }
 
 // True if both ends are the same node.
-bool IsLoop(const std::vector<Target>& from, const std::vector<Target>& to) {
+bool IsSelfLink(const std::vector<Target>& from,
+                const std::vector<Target>& to) {
   return from.size() == 1 && from == to && from[0].kind == Target::Kind::kNode;
 }
 
-void CheckLoop(const std::vector<Target>& from, const std::vector<Target>& to,
-               const std::string& path, DiagnosticsByPath* diagnostics) {
-  if (!IsLoop(from, to)) return;
+void CheckSelfLink(const std::vector<Target>& from,
+                   const std::vector<Target>& to, const std::string& path,
+                   DiagnosticsByPath* diagnostics) {
+  if (!IsSelfLink(from, to)) return;
   diagnostics->Error(
       path, absl::StrCat(TargetName(from[0]), " has no link to itself"),
       "name two different nodes");
 }
 
-void CheckLoops(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  const auto check =
-      [&](const std::vector<Target>& between, const std::vector<Target>& from,
-          const std::vector<Target>& to, const std::string& path) {
-        CheckLoop(from, to, path + ".to", diagnostics);
-        if (between.size() != 2) return;
-        CheckLoop({between[0]}, {between[1]}, path + ".between", diagnostics);
-      };
+void CheckSelfLinks(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  const auto check = [&](const std::vector<Target>& between,
+                         const std::vector<Target>& from,
+                         const std::vector<Target>& to,
+                         const std::string& path) {
+    CheckSelfLink(from, to, path + ".to", diagnostics);
+    if (between.size() != 2) return;
+    CheckSelfLink({between[0]}, {between[1]}, path + ".between", diagnostics);
+  };
   for (std::size_t i = 0; i < s.faults.timeline.size(); ++i) {
     const FaultSpec& fault = s.faults.timeline[i];
     const std::string path = absl::StrCat("faults.timeline.", i);
@@ -153,27 +156,29 @@ void CheckLoops(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // True if the cluster and the limits allow random faults of this kind.
-bool Allows(const Scenario& s, const RandomFaultsSpec& random, FaultKind kind) {
+bool AllowsRandomKind(const Scenario& s, const RandomFaultsSpec& random,
+                      FaultKind kind) {
   const FaultLimits& limits = random.at_most;
   const std::uint32_t down =
       limits.down.minority ? (s.cluster.nodes - 1) / 2 : limits.down.count;
   const FaultKindInfo& info = InfoOf(kind);
-  if (info.hits == FaultTargets::kLinks) {
+  if (info.targets == FaultTargets::kLinks) {
     return s.cluster.nodes > 1 &&
            (kind != FaultKind::kPartition || limits.partitions > 0);
   }
   if (kind == FaultKind::kWipe) return down > 0 && limits.wiped > 0;
   if (kind == FaultKind::kOldDisk && limits.wiped == 0) return false;
-  return info.causes == NodeState::kRunning || down > 0 || random.config > 0;
+  return info.resulting_state == NodeState::kRunning || down > 0 ||
+         random.config > 0;
 }
 
 // True if at least one of the kinds that have a weight is allowed. Also true if
 // no kind has a weight, because check_faults.cc reports this mistake.
-bool AllowsAny(const Scenario& s, const RandomFaultsSpec& random) {
+bool AllowsAnyRandomKind(const Scenario& s, const RandomFaultsSpec& random) {
   bool weighted = false;
   for (const auto& [kind, fault] : RandomKindsOf(&random)) {
     if (fault->weight == 0) continue;
-    if (Allows(s, random, kind)) return true;
+    if (AllowsRandomKind(s, random, kind)) return true;
     weighted = true;
   }
   return !weighted;
@@ -219,7 +224,7 @@ void CheckRandomReachability(const Scenario& s,
                      DurationText(until)),
         "shorten the gap, or raise run.length");
   }
-  if (!AllowsAny(s, random)) {
+  if (!AllowsAnyRandomKind(s, random)) {
     diagnostics->Error(
         "faults.random.at_most",
         "the limits forbid every fault type that has a weight",
@@ -238,10 +243,10 @@ void CheckReachability(const Scenario& s, DiagnosticsByPath* diagnostics) {
   CheckTriggerCycles(timeline, diagnostics);
   for (std::size_t i = 0; i < timeline.size(); ++i) {
     const std::string path = absl::StrCat("faults.timeline.", i);
-    CheckCount(timeline[i], path, diagnostics);
+    CheckTriggerCount(timeline[i], path, diagnostics);
     CheckHasEffect(s, timeline[i], path, diagnostics);
   }
-  CheckLoops(s, diagnostics);
+  CheckSelfLinks(s, diagnostics);
   CheckRandomReachability(s, diagnostics);
 }
 

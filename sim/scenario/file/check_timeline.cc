@@ -113,7 +113,8 @@ class NodeOutages {
     while (at != items.begin() && (--at)->latest_end > fault.trigger.at) {
       const Outage& outage = *at->outage;
       if (fault.trigger.at < outage.end &&
-          InfoOf(fault.kind).reaches < InfoOf(outage.kind).causes) {
+          InfoOf(fault.kind).worst_affected_state <
+              InfoOf(outage.kind).resulting_state) {
         first = &outage;
       }
     }

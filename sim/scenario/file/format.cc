@@ -81,7 +81,7 @@ struct Line {
   std::size_t equals = Slice::npos;
 };
 
-std::vector<Line> Classify(Slice text) {
+std::vector<Line> ClassifyLines(Slice text) {
   std::vector<Line> lines;
   State state;
   for (Slice raw : absl::StrSplit(text, '\n')) {
@@ -140,7 +140,7 @@ void AlignBlocks(std::vector<Line>* lines) {
   }
 }
 
-std::string Joined(const std::vector<Line>& lines) {
+std::string JoinLines(const std::vector<Line>& lines) {
   std::vector<std::string> out;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const Line& line = lines[i];
@@ -171,9 +171,9 @@ absl::StatusOr<std::string> FormatScenario(Slice text) {
     return absl::InvalidArgumentError(
         absl::StrCat("line ", error->span.line, " is not valid TOML"));
   }
-  std::vector<Line> lines = Classify(text);
+  std::vector<Line> lines = ClassifyLines(text);
   AlignBlocks(&lines);
-  std::string out = Joined(lines);
+  std::string out = JoinLines(lines);
   DocValue after;
   if (ParseToml(out, 0, &after) || !SameContents(before, after)) {
     return absl::InternalError("formatting would change the meaning");

@@ -29,7 +29,7 @@ std::string WithDescription(const std::string& schema, Slice about) {
 std::string JsonOf(const Field& field, std::size_t depth) {
   switch (field.form) {
     case Field::Form::kValue:
-      return WithDescription(field.json(field), field.about);
+      return WithDescription(field.json_schema(field), field.description);
     case Field::Form::kTable:
       return JsonOf(field.table(), depth);
     case Field::Form::kRows:
@@ -56,7 +56,8 @@ std::string JsonOf(const Table& table, std::size_t depth) {
     }
   }
   return absl::StrCat(
-      "{\"description\": ", Quoted(table.about), ",\n", Indented(depth + 1),
+      "{\"description\": ", Quoted(table.description), ",\n",
+      Indented(depth + 1),
       "\"type\": \"object\", \"additionalProperties\": false, \"required\": ",
       QuotedList(required), ",\n", Indented(depth + 1), "\"properties\": {\n",
       absl::StrJoin(properties, ",\n"), "}}");

@@ -18,23 +18,23 @@
 namespace wringer::sim {
 namespace {
 
-constexpr Slice kColumns =
+constexpr Slice kTableHeader =
     "\n| key | type | default | meaning | example |\n|---|---|---|---|---|\n";
 
 // Only Wringer writes these tables, so their keys are not listed.
 constexpr Slice kInternalTables[] = {"bundle", "capsule", "host"};
 
-std::string Cell(Slice text) {
+std::string MarkdownCell(Slice text) {
   return absl::StrReplaceAll(text, {{"|", "\\|"}});
 }
 
-std::string Code(Slice text) {
-  return text.empty() ? "" : absl::StrCat("`", Cell(text), "`");
+std::string MarkdownCode(Slice text) {
+  return text.empty() ? "" : absl::StrCat("`", MarkdownCell(text), "`");
 }
 
 // The words of a choice, from its JSON schema: `{"enum": ["a", "b"]}`.
 std::string Choices(const Field& field) {
-  const std::string json = field.json(field);
+  const std::string json = field.json_schema(field);
   constexpr Slice kOpening = "{\"enum\": [";
   if (!absl::StartsWith(json, kOpening)) {
     return "";
@@ -58,18 +58,18 @@ std::string KindsText(std::uint64_t kinds) {
 
 // The row of a key. `types` are the fault types to which it is limited, if any.
 std::string KeyRow(const Table& table, const Field& field, Slice types) {
-  std::string about(field.about);
+  std::string about(field.description);
   const std::string choices =
       field.type == Slice("choice") ? Choices(field) : "";
   if (!choices.empty()) absl::StrAppend(&about, "; one of: ", choices);
   if (!types.empty()) absl::StrAppend(&about, " (", types, ")");
   const auto text = field.write(table.defaults());
   const std::string standard = field.required ? "required"
-                               : text         ? Code(*text)
+                               : text         ? MarkdownCode(*text)
                                               : "unset";
-  return absl::StrCat("| `", field.key, "` | ", Cell(field.type), " | ",
-                      standard, " | ", Cell(about), " | ", Code(field.example),
-                      " |\n");
+  return absl::StrCat("| `", field.key, "` | ", MarkdownCell(field.type), " | ",
+                      standard, " | ", MarkdownCell(about), " | ",
+                      MarkdownCode(field.example), " |\n");
 }
 
 // True for a table such as [faults.random.crash].
@@ -107,7 +107,7 @@ void DescribeRandomFaults(const Table& parent, const std::string& path,
   if (types.empty()) return;
   absl::StrAppend(out, "\n### `[", path, ".TYPE]`\n\n",
                   "One table for each fault type to inject: ",
-                  absl::StrJoin(types, ", "), ".\n", kColumns);
+                  absl::StrJoin(types, ", "), ".\n", kTableHeader);
   for (const Key& key : keys) {
     *out += KeyRow(
         *key.table, *key.field,
@@ -115,17 +115,18 @@ void DescribeRandomFaults(const Table& parent, const std::string& path,
   }
 }
 
-void Describe(const Table& table, const std::string& path, bool row,
-              std::string* out) {
+void DescribeTable(const Table& table, const std::string& path, bool row,
+                   std::string* out) {
   if (!path.empty()) {
     absl::StrAppend(out, "\n### `", row ? "[[" : "[", path, row ? "]]" : "]",
-                    "`\n\n", table.about, "\n");
+                    "`\n\n", table.description, "\n");
   }
   if (absl::c_linear_search(kInternalTables, path)) return;
   const auto is_value = [](const Field& field) {
     return field.form == Field::Form::kValue;
   };
-  if (absl::c_any_of(table.fields, is_value)) absl::StrAppend(out, kColumns);
+  if (absl::c_any_of(table.fields, is_value))
+    absl::StrAppend(out, kTableHeader);
   for (const Field& field : table.fields) {
     if (!is_value(field)) continue;
     *out += KeyRow(table, field,
@@ -135,7 +136,7 @@ void Describe(const Table& table, const std::string& path, bool row,
     if (is_value(field) || IsRandomFault(field)) continue;
     const std::string inner = path.empty() ? std::string(field.key)
                                            : absl::StrCat(path, ".", field.key);
-    Describe(field.table(), inner, field.form == Field::Form::kRows, out);
+    DescribeTable(field.table(), inner, field.form == Field::Form::kRows, out);
   }
   DescribeRandomFaults(table, path, out);
 }
@@ -144,7 +145,7 @@ void Describe(const Table& table, const std::string& path, bool row,
 
 std::string ScenarioReference() {
   std::string out;
-  Describe(DefaultSchema().table(), "", false, &out);
+  DescribeTable(DefaultSchema().table(), "", false, &out);
   return out;
 }
 
@@ -155,7 +156,7 @@ std::string ReferenceOf(const SystemSchema& system) {
     return usual != nullptr && usual->table == field.table;
   });
   std::string out;
-  Describe(own, "", false, &out);
+  DescribeTable(own, "", false, &out);
   return out;
 }
 

@@ -37,18 +37,18 @@ bool ContainsLocation(const DocValue& value, const Span& place) {
          });
 }
 
-bool IsBroken(const DocValue& value, const DiagnosticLog& log) {
-  return absl::c_any_of(log.all(), [&value](const DiagnosticLog::Entry& p) {
+bool ContainsError(const DocValue& value, const DiagnosticLog& log) {
+  return absl::c_any_of(log.entries(), [&value](const DiagnosticLog::Entry& p) {
     return p.severity == Severity::kError && ContainsLocation(value, p.span);
   });
 }
 
 // The tables of the file that contain a mistake: their values cannot be used.
-std::vector<Slice> BrokenTables(const DocValue& document,
-                                const DiagnosticLog& log) {
+std::vector<Slice> TablesWithErrors(const DocValue& document,
+                                    const DiagnosticLog& log) {
   std::vector<Slice> out;
   for (const DocEntry& entry : document.entries) {
-    if (IsBroken(entry.value, log)) out.push_back(entry.key);
+    if (ContainsError(entry.value, log)) out.push_back(entry.key);
   }
   return out;
 }
@@ -64,9 +64,10 @@ void SuppressInvalidFaults(const DocValue& document, const DiagnosticLog& log,
   for (const DocEntry& entry : faults->value.entries) {
     const std::string path = absl::StrCat("faults.", entry.key);
     const std::vector<DocValue>& rows = entry.value.items;
-    if (rows.empty() && IsBroken(entry.value, log)) diagnostics->Mute(path);
+    if (rows.empty() && ContainsError(entry.value, log))
+      diagnostics->Mute(path);
     for (std::size_t i = 0; i < rows.size(); ++i) {
-      if (!IsBroken(rows[i], log)) continue;
+      if (!ContainsError(rows[i], log)) continue;
       diagnostics->Mute(absl::StrCat(path, ".", i));
     }
   }
@@ -74,7 +75,7 @@ void SuppressInvalidFaults(const DocValue& document, const DiagnosticLog& log,
 
 // The checks of the system, and then those that all systems need.
 std::vector<CrossCheck> CrossChecks(const SystemSchema& system) {
-  std::vector<CrossCheck> all = system.Checks();
+  std::vector<CrossCheck> all = system.SystemChecks();
   all.insert(all.end(),
              {{CheckZones, {"cluster"}},
               {CheckWorld, {"cluster", "network", "workload", "replication"}},
@@ -90,7 +91,7 @@ std::vector<CrossCheck> CrossChecks(const SystemSchema& system) {
 }
 
 // Gives each fault without an id the name of its kind: "crash", "crash-2" ...
-void NameFaults(DocValue* document) {
+void AssignDefaultFaultIds(DocValue* document) {
   DocEntry* const faults = document->Find("faults");
   DocEntry* const timeline = faults ? faults->value.Find("timeline") : nullptr;
   if (timeline == nullptr) return;
@@ -112,7 +113,7 @@ void NameFaults(DocValue* document) {
 }
 
 // A mix in the file lists all operations, so the weights that it omits are 0.
-void CompleteMix(const settings::Table& top, DocValue* document) {
+void ZeroOmittedMixWeights(const settings::Table& top, DocValue* document) {
   DocEntry* const workload = document->Find("workload");
   DocEntry* const mix = workload ? workload->value.Find("mix") : nullptr;
   const auto* const field = settings::FindField(top, "workload.mix");
@@ -195,12 +196,13 @@ void UseNodeNamesIn(const DocValue& document, const SystemSchema& system) {
 
 void CheckAll(const Scenario& scenario, const DocValue& document,
               DiagnosticLog* log) {
-  const std::vector<Slice> broken = BrokenTables(document, *log);
+  const std::vector<Slice> broken = TablesWithErrors(document, *log);
   DiagnosticsByPath diagnostics(&document, log);
   for (const CrossCheck& cross : CrossChecks(SchemaOf(scenario))) {
-    const bool judgeable = absl::c_none_of(cross.reads, [&broken](Slice table) {
-      return absl::c_linear_search(broken, table);
-    });
+    const bool judgeable =
+        absl::c_none_of(cross.tables_read, [&broken](Slice table) {
+          return absl::c_linear_search(broken, table);
+        });
     if (!judgeable) continue;
     if (cross.reads_valid_faults) {
       SuppressInvalidFaults(document, *log, &diagnostics);
@@ -246,12 +248,12 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   }
   settings::RenameKeys(&document, &log);
   RemoveKeysOfOtherSystems(*system, "", &document, &log);
-  CompleteMix(system->table(), &document);
-  NameFaults(&document);
+  ZeroOmittedMixWeights(system->table(), &document);
+  AssignDefaultFaultIds(&document);
   for (std::size_t i = 0; i < options.settings.size(); ++i) {
     ApplySetting(system->table(), options.settings[i],
                  static_cast<std::uint32_t>(i) + 1, &document, &log);
-    NameFaults(&document);
+    AssignDefaultFaultIds(&document);
   }
   UseNodeNamesIn(document, *system);
   Scenario scenario;
@@ -271,7 +273,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
   }
   CheckMatrix(system->table(), document, &log);
   const bool malformed = log.has_errors();
-  if (options.across) {
+  if (options.run_cross_checks) {
     CheckAll(scenario, document, &log);
   }
   result.diagnostics = DiagnosticsToShow(log, malformed, text, file, options);

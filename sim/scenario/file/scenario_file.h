@@ -28,7 +28,7 @@ struct ParseOptions {
   // --set KEY=VALUE, in order; later ones take precedence.
   std::vector<std::string> settings;
   // False: checks each key by itself, but not whether the keys fit together.
-  bool across = true;
+  bool run_cross_checks = true;
   // False: the text stands in for a file that the user did not give.
   bool is_file = true;
 };

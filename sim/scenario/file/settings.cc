@@ -103,14 +103,14 @@ DocValue* FindOrCreateElement(std::vector<Slice> path, Span span,
   return &rows->items.emplace_back();
 }
 
-void MoveSpans(Span span, DocValue* value) {
+void SetAllSpans(Span span, DocValue* value) {
   value->span = span;
   for (DocValue& item : value->items) {
-    MoveSpans(span, &item);
+    SetAllSpans(span, &item);
   }
   for (DocEntry& entry : value->entries) {
     entry.span = span;
-    MoveSpans(span, &entry.value);
+    SetAllSpans(span, &entry.value);
   }
 }
 
@@ -133,7 +133,7 @@ bool ReadValue(Slice text, bool textual, Span span, DocValue* value,
     return false;
   }
   *value = std::move(parsed.entries[0].value);
-  MoveSpans(span, value);
+  SetAllSpans(span, value);
   return true;
 }
 
@@ -173,7 +173,7 @@ void ApplySetting(const Table& top, Slice setting, std::uint32_t source,
   const Span value_span{source, 1, static_cast<std::uint32_t>(equals) + 2,
                         Length(text)};
   DocValue value;
-  if (!ReadValue(text, goal.field->textual, value_span, &value, log)) {
+  if (!ReadValue(text, goal.field->is_toml_string, value_span, &value, log)) {
     return;
   }
   const bool element = goal.element && value.is_table();

@@ -43,7 +43,7 @@ struct RuleInfo {
   Slice id;
   Slice guarantee;  // "a new leader has every committed entry"
   // A headline for a violation; may be empty.
-  Slice broken{};
+  Slice violation_headline{};
   // The mistake of the node that an oracle blames, to follow the node's name.
   // Empty if a violation is a consequence and not a cause.
   Slice cause{};
@@ -67,7 +67,7 @@ struct WaiverInfo {
 const WaiverInfo& Info(Waiver waiver);
 
 // A waiver with its particulars. Only reports read `detail`.
-struct Waived {
+struct DetailedWaiver {
   Waiver waiver;
   std::string detail{};  // "n1, n2 lost stored data, so ..."; may be empty
 

@@ -30,7 +30,7 @@ void ReadNames(const DocValue& value, const Field& field, Slice what,
   for (const DocValue* word : *strings) {
     const auto found = find(word->text);
     if (!found) {
-      UnknownWord(*word, what, known, log);
+      ReportUnknownWord(*word, what, known, log);
       continue;
     }
     if (absl::c_linear_search(read, *found)) {
@@ -72,7 +72,7 @@ std::vector<Slice> MarkNames() {
 
 std::vector<Slice> MutantNames() {
   std::vector<Slice> out;
-  for (std::size_t i = 0; i < kAllMutants; ++i) {
+  for (std::size_t i = 0; i < kTotalMutantCount; ++i) {
     out.push_back(Info(static_cast<Mutant>(i)).name);
   }
   return out;
@@ -81,8 +81,9 @@ std::vector<Slice> MutantNames() {
 void FormatCodec::Read(const DocValue& value, const Field& field,
                        std::uint32_t* out, DiagnosticLog* log) {
   if (!value.is_integer()) {
-    WrongType(value, field, "an integer",
-              absl::StrCat("write `format = ", kScenarioFormat, "`"), log);
+    ReportWrongType(value, field, "an integer",
+                    absl::StrCat("write `format = ", kScenarioFormat, "`"),
+                    log);
   } else if (value.integer != kScenarioFormat) {
     log->Error(value.span,
                absl::StrCat("unsupported scenario format ", value.integer),
@@ -111,7 +112,8 @@ void SeedCodec::Read(const DocValue& value, const Field& field,
       log->Error(value.span, "a seed cannot be negative",
                  absl::StrCat("write ", kHelp));
     } else {
-      WrongType(value, field, "a seed", absl::StrCat("write ", kHelp), log);
+      ReportWrongType(value, field, "a seed", absl::StrCat("write ", kHelp),
+                      log);
     }
     return;
   }
@@ -158,7 +160,7 @@ std::optional<std::string> TextListCodec::Write(
     const std::vector<std::string>& value) {
   return QuotedList(value);
 }
-std::string TextListCodec::Json(const Field&) { return JsonStrings({}); }
+std::string TextListCodec::Json(const Field&) { return StringListSchema({}); }
 
 // Stores the conditions as text. `wringer compare` parses them later.
 void ConditionListCodec::Read(const DocValue& value, const Field& field,
@@ -179,7 +181,7 @@ std::optional<std::string> MarkListCodec::Write(
   return WriteNames(value);
 }
 std::string MarkListCodec::Json(const Field&) {
-  return JsonStrings(MarkNames());
+  return StringListSchema(MarkNames());
 }
 
 void MutantListCodec::Read(const DocValue& value, const Field& field,
@@ -191,15 +193,15 @@ std::optional<std::string> MutantListCodec::Write(
   return WriteNames(value);
 }
 std::string MutantListCodec::Json(const Field&) {
-  return JsonStrings(MutantNames());
+  return StringListSchema(MutantNames());
 }
 
 void ViolationCodec::Read(const DocValue& value, const Field& field,
                           std::string* out, DiagnosticLog* log) {
   const std::vector<Slice>& known = KnownViolations();
   if (!value.is_string()) {
-    WrongType(value, field, "\"class/name\"",
-              "write it in quotes, like \"safety/lost-ack\"", log);
+    ReportWrongType(value, field, "\"class/name\"",
+                    "write it in quotes, like \"safety/lost-ack\"", log);
     return;
   }
   if (absl::c_linear_search(known, Slice(value.text))) {
@@ -224,7 +226,7 @@ std::optional<std::string> ViolationCodec::Write(const std::string& value) {
   return Quoted(value);
 }
 std::string ViolationCodec::Json(const Field&) {
-  return JsonChoice(KnownViolations());
+  return ChoiceSchema(KnownViolations());
 }
 
 void FaultKindListCodec::Read(const DocValue& value, const Field& field,
@@ -243,7 +245,7 @@ std::optional<std::string> FaultKindListCodec::Write(
   return QuotedList(names);
 }
 std::string FaultKindListCodec::Json(const Field&) {
-  return JsonStrings(NamesOf<FaultKind>().ImplementedNames());
+  return StringListSchema(NamesOf<FaultKind>().ImplementedNames());
 }
 
 void ViolationListCodec::Read(const DocValue& value, const Field& field,
@@ -261,14 +263,14 @@ std::optional<std::string> ViolationListCodec::Write(
   return QuotedList(value);
 }
 std::string ViolationListCodec::Json(const Field&) {
-  return JsonStrings(KnownViolations());
+  return StringListSchema(KnownViolations());
 }
 
 void AxesCodec::Read(const DocValue& value, const Field& field,
                      std::vector<MatrixSpec::Axis>* out, DiagnosticLog* log) {
   if (!value.is_table()) {
-    WrongType(value, field, "a table of lists",
-              "write { \"wal.sync\" = [\"every\", \"group\"] }", log);
+    ReportWrongType(value, field, "a table of lists",
+                    "write { \"wal.sync\" = [\"every\", \"group\"] }", log);
     return;
   }
   std::vector<MatrixSpec::Axis> read;
@@ -298,7 +300,7 @@ std::optional<std::string> AxesCodec::Write(
     parts.push_back(absl::StrCat(KeyText(axis.key), " = [",
                                  absl::StrJoin(axis.values, ", "), "]"));
   }
-  return InBraces(parts);
+  return InlineTableText(parts);
 }
 std::string AxesCodec::Json(const Field&) {
   return "{\"type\": \"object\", \"additionalProperties\": "
@@ -308,8 +310,8 @@ std::string AxesCodec::Json(const Field&) {
 void BaselineCodec::Read(const DocValue& value, const Field& field,
                          Settings* out, DiagnosticLog* log) {
   if (!value.is_table()) {
-    WrongType(value, field, "a table", "write { \"wal.sync\" = \"group\" }",
-              log);
+    ReportWrongType(value, field, "a table",
+                    "write { \"wal.sync\" = \"group\" }", log);
     return;
   }
   Settings read;
@@ -324,7 +326,7 @@ std::optional<std::string> BaselineCodec::Write(const Settings& value) {
   for (const auto& [key, text] : value) {
     parts.push_back(absl::StrCat(KeyText(key), " = ", text));
   }
-  return InBraces(parts);
+  return InlineTableText(parts);
 }
 std::string BaselineCodec::Json(const Field&) {
   return "{\"type\": \"object\"}";

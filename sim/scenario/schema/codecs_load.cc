@@ -8,12 +8,12 @@
 namespace wringer::sim {
 namespace {
 
-std::string JsonText(Slice pattern) {
+std::string StringPatternSchema(Slice pattern) {
   return absl::StrCat("{\"type\": \"string\", \"pattern\": \"", pattern, "\"}");
 }
 
-void Malformed(const DocValue& value, Slice what, Slice help,
-               DiagnosticLog* log) {
+void ReportMalformed(const DocValue& value, Slice what, Slice help,
+                     DiagnosticLog* log) {
   log->Error(value.span,
              absl::StrCat("invalid ", what, " \"", value.text, "\""),
              std::string(help));
@@ -21,7 +21,7 @@ void Malformed(const DocValue& value, Slice what, Slice help,
 
 // Argument("quorum(3)", "quorum") returns "3". Returns nullopt if the text has
 // another form.
-std::optional<Slice> Argument(Slice text, Slice word) {
+std::optional<Slice> ParenthesizedArgument(Slice text, Slice word) {
   if (absl::ConsumePrefix(&text, word) && absl::ConsumePrefix(&text, "(") &&
       absl::ConsumeSuffix(&text, ")")) {
     return text;
@@ -43,8 +43,9 @@ std::optional<std::size_t> IndexOf(const Slice (&words)[n], Slice word) {
 }
 
 template <std::size_t n>
-void UnknownLevel(const DocValue& value, Slice what, const Slice (&words)[n],
-                  Slice extra, DiagnosticLog* log) {
+void ReportUnknownLevel(const DocValue& value, Slice what,
+                        const Slice (&words)[n], Slice extra,
+                        DiagnosticLog* log) {
   const std::vector<Slice> known(words, words + n);
   log->Error(value.span,
              absl::StrCat("unknown ", what, " \"", value.text, "\""),
@@ -112,10 +113,11 @@ std::string FormatDelay(const Delay& delay) {
 void DelayCodec::Read(const DocValue& value, const Field& field, Delay* out,
                       DiagnosticLog* log) {
   if (!value.is_string()) {
-    WrongType(value, field, "a delay",
-              "write a delay in quotes, with a unit: \"1ms..3ms\"; units: ns, "
-              "us, ms, s, min, h",
-              log);
+    ReportWrongType(
+        value, field, "a delay",
+        "write a delay in quotes, with a unit: \"1ms..3ms\"; units: ns, "
+        "us, ms, s, min, h",
+        log);
     return;
   }
   Delay delay;
@@ -143,48 +145,49 @@ std::optional<std::string> NetworkProfileCodec::Write(
   return Quoted(NameOf(value.profile));
 }
 std::string NetworkProfileCodec::Json(const Field&) {
-  return JsonChoice(NamesOf<NetworkProfile>().ImplementedNames());
+  return ChoiceSchema(NamesOf<NetworkProfile>().ImplementedNames());
 }
 
-void KeyPickCodec::Read(const DocValue& value, const Field& field, KeyPick* out,
-                        DiagnosticLog* log) {
+void KeyPickCodec::Read(const DocValue& value, const Field& field,
+                        KeyDistribution* out, DiagnosticLog* log) {
   constexpr Slice kHelp =
       "write \"uniform\", \"ascending\" or \"zipf 0.9\" (exponent below 10, "
       "6 decimals)";
   if (!value.is_string()) {
-    WrongType(value, field, "a key distribution", std::string(kHelp), log);
+    ReportWrongType(value, field, "a key distribution", std::string(kHelp),
+                    log);
     return;
   }
   Slice text = value.text;
-  KeyPick pick;
+  KeyDistribution pick;
   if (text == "uniform" || text == "ascending") {
-    if (text == "ascending") pick.kind = KeyPick::Kind::kAscending;
+    if (text == "ascending") pick.kind = KeyDistribution::Kind::kAscending;
     *out = pick;
     return;
   }
-  pick.kind = KeyPick::Kind::kZipf;
+  pick.kind = KeyDistribution::Kind::kZipf;
   if (!absl::ConsumePrefix(&text, "zipf ") ||
       !ParseMillionths(text, &pick.theta_millionths) ||
       pick.theta_millionths == 0 || pick.theta_millionths >= 10'000'000) {
-    Malformed(value, "key distribution", kHelp, log);
+    ReportMalformed(value, "key distribution", kHelp, log);
     return;
   }
   *out = pick;
 }
-std::optional<std::string> KeyPickCodec::Write(const KeyPick& value) {
+std::optional<std::string> KeyPickCodec::Write(const KeyDistribution& value) {
   switch (value.kind) {
-    case KeyPick::Kind::kUniform:
+    case KeyDistribution::Kind::kUniform:
       return Quoted("uniform");
-    case KeyPick::Kind::kAscending:
+    case KeyDistribution::Kind::kAscending:
       return Quoted("ascending");
-    case KeyPick::Kind::kZipf:
+    case KeyDistribution::Kind::kZipf:
       break;
   }
   return Quoted(
       absl::StrCat("zipf ", FormatMillionths(value.theta_millionths)));
 }
 std::string KeyPickCodec::Json(const Field&) {
-  return JsonText("^(uniform|ascending|zipf [0-9][.]?[0-9]*)$");
+  return StringPatternSchema("^(uniform|ascending|zipf [0-9][.]?[0-9]*)$");
 }
 
 void PaceCodec::Read(const DocValue& value, const Field& field, PaceSpec* out,
@@ -193,13 +196,13 @@ void PaceCodec::Read(const DocValue& value, const Field& field, PaceSpec* out,
       "write \"closed\", \"closed 5ms\" (think time, may be a range) or "
       "\"open 500/s\" (all clients together)";
   if (!value.is_string()) {
-    WrongType(value, field, "a pace", std::string(kHelp), log);
+    ReportWrongType(value, field, "a pace", std::string(kHelp), log);
     return;
   }
   Slice text = value.text;
   PaceSpec pace;
   if (text == "closed") {
-    pace.think = {0, 0};
+    pace.think_time = {0, 0};
     *out = pace;
     return;
   }
@@ -207,18 +210,18 @@ void PaceCodec::Read(const DocValue& value, const Field& field, PaceSpec* out,
     DocValue think = value;
     think.text = std::string(text);
     if (auto range = ReadRange(think, field, Dimension::kDuration, log)) {
-      pace.think = {range->low, range->high};
+      pace.think_time = {range->low, range->high};
       *out = pace;
     }
     return;
   }
   pace.kind = PaceSpec::Kind::kOpen;
-  pace.think = {0, 0};
+  pace.think_time = {0, 0};
   if (!absl::ConsumePrefix(&text, "open ") ||
       !absl::ConsumeSuffix(&text, "/s") ||
       !absl::SimpleAtoi(text, &pace.per_second) || pace.per_second == 0 ||
       pace.per_second > 10'000'000) {
-    Malformed(value, "pace", kHelp, log);
+    ReportMalformed(value, "pace", kHelp, log);
     return;
   }
   *out = pace;
@@ -228,11 +231,11 @@ std::optional<std::string> PaceCodec::Write(const PaceSpec& value) {
     return Quoted(absl::StrCat("open ", value.per_second, "/s"));
   }
   return Quoted(absl::StrCat(
-      "closed ",
-      FormatRange({value.think.low, value.think.high}, Dimension::kDuration)));
+      "closed ", FormatRange({value.think_time.low, value.think_time.high},
+                             Dimension::kDuration)));
 }
 std::string PaceCodec::Json(const Field&) {
-  return JsonText("^(closed( .+)?|open [0-9]+/s)$");
+  return StringPatternSchema("^(closed( .+)?|open [0-9]+/s)$");
 }
 
 void ReadLevelCodec::Read(const DocValue& value, const Field& field,
@@ -240,21 +243,22 @@ void ReadLevelCodec::Read(const DocValue& value, const Field& field,
   constexpr Slice kBounded =
       "; bounded requires a duration: \"bounded(100ms)\"";
   if (!value.is_string()) {
-    WrongType(value, field, "a read level",
-              absl::StrCat("known: ", CommaList({kReadLevels, kReadLevels + 7}),
-                           kBounded),
-              log);
+    ReportWrongType(
+        value, field, "a read level",
+        absl::StrCat("known: ", CommaList({kReadLevels, kReadLevels + 7}),
+                     kBounded),
+        log);
     return;
   }
   ReadLevelSpec level;
-  if (auto bound = Argument(value.text, "bounded")) {
+  if (auto bound = ParenthesizedArgument(value.text, "bounded")) {
     level.kind = ReadLevelSpec::Kind::kBounded;
     InputError bad =
         ParseQuantity(*bound, Dimension::kDuration, &level.staleness);
     if (!bad.ok() || level.staleness <= 0) {
-      Malformed(value, "read level",
-                "the bound must be a positive duration: \"bounded(100ms)\"",
-                log);
+      ReportMalformed(
+          value, "read level",
+          "the bound must be a positive duration: \"bounded(100ms)\"", log);
       return;
     }
     *out = level;
@@ -267,7 +271,7 @@ void ReadLevelCodec::Read(const DocValue& value, const Field& field,
   }
   const auto i = IndexOf(kReadLevels, value.text);
   if (!i) {
-    UnknownLevel(value, "read level", kReadLevels, kBounded, log);
+    ReportUnknownLevel(value, "read level", kReadLevels, kBounded, log);
     return;
   }
   level.kind = static_cast<ReadLevelSpec::Kind>(*i);
@@ -280,7 +284,7 @@ std::optional<std::string> ReadLevelCodec::Write(const ReadLevelSpec& value) {
   return Quoted(kReadLevels[static_cast<std::size_t>(value.kind)]);
 }
 std::string ReadLevelCodec::Json(const Field&) {
-  return JsonText(
+  return StringPatternSchema(
       "^(local|session|bounded[(].+[)]|leader|lease|quorum|strong)$");
 }
 
@@ -288,7 +292,7 @@ void WriteLevelCodec::Read(const DocValue& value, const Field& field,
                            WriteLevelSpec* out, DiagnosticLog* log) {
   constexpr Slice kCopies = "; k requires a number of copies: \"k(2)\"";
   if (!value.is_string()) {
-    WrongType(
+    ReportWrongType(
         value, field, "a write level",
         absl::StrCat("known: ", CommaList({kWriteLevels, kWriteLevels + 8}),
                      kCopies),
@@ -296,12 +300,12 @@ void WriteLevelCodec::Read(const DocValue& value, const Field& field,
     return;
   }
   WriteLevelSpec level;
-  if (auto copies = Argument(value.text, "k")) {
+  if (auto copies = ParenthesizedArgument(value.text, "k")) {
     level.kind = WriteLevelSpec::Kind::kCount;
     if (!absl::SimpleAtoi(*copies, &level.copies) || level.copies == 0 ||
         level.copies > 999) {
-      Malformed(value, "write level",
-                "the number of copies must be 1 to 999: \"k(2)\"", log);
+      ReportMalformed(value, "write level",
+                      "the number of copies must be 1 to 999: \"k(2)\"", log);
       return;
     }
     *out = level;
@@ -314,7 +318,7 @@ void WriteLevelCodec::Read(const DocValue& value, const Field& field,
   }
   const auto i = IndexOf(kWriteLevels, value.text);
   if (!i) {
-    UnknownLevel(value, "write level", kWriteLevels, kCopies, log);
+    ReportUnknownLevel(value, "write level", kWriteLevels, kCopies, log);
     return;
   }
   level.kind = static_cast<WriteLevelSpec::Kind>(*i);
@@ -327,7 +331,8 @@ std::optional<std::string> WriteLevelCodec::Write(const WriteLevelSpec& value) {
   return Quoted(kWriteLevels[static_cast<std::size_t>(value.kind)]);
 }
 std::string WriteLevelCodec::Json(const Field&) {
-  return JsonText("^(default|mem|os|local|k[(][0-9]+[)]|quorum|all|any)$");
+  return StringPatternSchema(
+      "^(default|mem|os|local|k[(][0-9]+[)]|quorum|all|any)$");
 }
 
 void CountRangeCodec::Read(const DocValue& value, const Field& field,
@@ -339,8 +344,8 @@ void CountRangeCodec::Read(const DocValue& value, const Field& field,
     return;
   }
   if (!value.is_string()) {
-    WrongType(value, field, "an integer or a range", "write 3 or \"1..8\"",
-              log);
+    ReportWrongType(value, field, "an integer or a range",
+                    "write 3 or \"1..8\"", log);
     return;
   }
   const Slice text = value.text;
@@ -352,15 +357,15 @@ void CountRangeCodec::Read(const DocValue& value, const Field& field,
                       : absl::SimpleAtoi(text.substr(0, dots), &low) &&
                             absl::SimpleAtoi(text.substr(dots + 2), &high);
   if (!ok) {
-    Malformed(value, "integer range", "write 3 or \"1..8\"", log);
+    ReportMalformed(value, "integer range", "write 3 or \"1..8\"", log);
   } else if (low > high) {
     log->Error(
         value.span,
         absl::StrCat("invalid range \"", text, "\": min is greater than max"),
         absl::StrCat("write the smaller value first: \"", high, "..", low,
                      "\""));
-  } else if (InBounds(low, std::nullopt, value, field, log) &&
-             InBounds(high, std::nullopt, value, field, log)) {
+  } else if (CheckBounds(low, std::nullopt, value, field, log) &&
+             CheckBounds(high, std::nullopt, value, field, log)) {
     *out = {static_cast<std::uint64_t>(low), static_cast<std::uint64_t>(high)};
   }
 }
@@ -370,7 +375,7 @@ std::optional<std::string> CountRangeCodec::Write(const CountRange& value) {
              : Quoted(absl::StrCat(value.low, "..", value.high));
 }
 std::string CountRangeCodec::Json(const Field& field) {
-  return absl::StrCat("{\"anyOf\": [", JsonInteger(field),
+  return absl::StrCat("{\"anyOf\": [", IntegerSchema(field),
                       ", {\"type\": \"string\", \"pattern\": "
                       "\"^[0-9]+([.][.][0-9]+)?$\"}]}");
 }

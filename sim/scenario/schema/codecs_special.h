@@ -61,15 +61,15 @@ WR_CODEC(NodeLimitCodec, NodeLimit, "integer or \"minority\"", true);
 // --- World and workload ---
 WR_CODEC(DelayCodec, Delay, "delay", true);
 // 0 means that the link keeps its bandwidth. Dumps omit this value.
-struct NewBandwidthCodec : BandwidthCodec {
+struct BandwidthOverrideCodec : BandwidthCodec {
   static std::optional<std::string> Write(const std::uint64_t& value) {
     return value == 0 ? std::nullopt : BandwidthCodec::Write(value);
   }
 };
 // Sets all link properties (latency, loss, ...) from the profile.
 WR_CODEC(NetworkProfileCodec, NetworkSpec, "choice", true);
-WR_CODEC(KeyPickCodec, KeyPick, "\"uniform\", \"ascending\" or \"zipf T\"",
-         true);
+WR_CODEC(KeyPickCodec, KeyDistribution,
+         "\"uniform\", \"ascending\" or \"zipf T\"", true);
 WR_CODEC(PaceCodec, PaceSpec, "\"closed [D]\" or \"open N/s\"", true);
 WR_CODEC(ReadLevelCodec, ReadLevelSpec, "read level", true);
 WR_CODEC(WriteLevelCodec, WriteLevelSpec, "write level", true);
@@ -95,15 +95,15 @@ struct TriggerCodec : Codec {
 struct FaultIdCodec : TextCodec {
   static constexpr Slice kType = "fault id";
 };
-using AtCodec =
+using AtTimeCodec =
     TriggerCodec<FaultTrigger::Kind::kAt, DurationCodec, &FaultTrigger::at>;
 using OnEventCodec =
     TriggerCodec<FaultTrigger::Kind::kEvent, ChoiceCodec<FaultEvent>,
                  &FaultTrigger::event>;
 using OnFaultCodec = TriggerCodec<FaultTrigger::Kind::kFault, FaultIdCodec,
                                   &FaultTrigger::fault>;
-using OnEndCodec =
-    TriggerCodec<FaultTrigger::Kind::kEnd, FaultIdCodec, &FaultTrigger::fault>;
+using OnEndCodec = TriggerCodec<FaultTrigger::Kind::kFaultEnd, FaultIdCodec,
+                                &FaultTrigger::fault>;
 using OnLogCodec =
     TriggerCodec<FaultTrigger::Kind::kLog, TextCodec, &FaultTrigger::text>;
 using OnCallCodec =

@@ -20,8 +20,8 @@ bool ReadTarget(const DocValue& value, const Field& field, Target* out,
                 DiagnosticLog* log) {
   const std::vector<Slice> roles = NamesOf<Role>().All();
   if (!value.is_string()) {
-    WrongType(value, field, "a target",
-              absl::StrCat(kTargetHelp, CommaList(roles)), log);
+    ReportWrongType(value, field, "a target",
+                    absl::StrCat(kTargetHelp, CommaList(roles)), log);
     return false;
   }
   if (auto target = ParseTarget(value.text)) {
@@ -53,7 +53,7 @@ std::string NodeListText(const std::vector<NodeId>& nodes) {
 }
 
 // A node may have any host name.
-std::string JsonTarget() {
+std::string TargetJsonSchema() {
   return absl::StrCat(
       R"({"type": "string", "pattern": "^([A-Za-z0-9_.-]+|zone:.+)$", )",
       R"("examples": ["n1", ")",
@@ -77,7 +77,8 @@ std::string TargetListText(const std::vector<Target>& targets) {
 void NodeListCodec::Read(const DocValue& value, const Field& field,
                          std::vector<NodeId>* out, DiagnosticLog* log) {
   if (!value.is_array()) {
-    WrongType(value, field, "a list of nodes", "write [\"n1\", \"n2\"]", log);
+    ReportWrongType(value, field, "a list of nodes", "write [\"n1\", \"n2\"]",
+                    log);
     return;
   }
   std::vector<NodeId> read;
@@ -105,8 +106,8 @@ std::string NodeListCodec::Json(const Field& field) {
 void ZonesCodec::Read(const DocValue& value, const Field& field,
                       std::vector<Zone>* out, DiagnosticLog* log) {
   if (!value.is_table()) {
-    WrongType(value, field, "a table of node lists",
-              "write { east = [\"n1\", \"n2\"], west = [\"n3\"] }", log);
+    ReportWrongType(value, field, "a table of node lists",
+                    "write { east = [\"n1\", \"n2\"], west = [\"n3\"] }", log);
     return;
   }
   std::vector<Zone> read;
@@ -131,7 +132,7 @@ std::optional<std::string> ZonesCodec::Write(const std::vector<Zone>& value) {
     parts.push_back(
         absl::StrCat(KeyText(zone.name), " = ", NodeListText(zone.nodes)));
   }
-  return InBraces(parts);
+  return InlineTableText(parts);
 }
 std::string ZonesCodec::Json(const Field& field) {
   return absl::StrCat("{\"type\": \"object\", \"additionalProperties\": ",
@@ -145,7 +146,7 @@ void TargetCodec::Read(const DocValue& value, const Field& field, Target* out,
 std::optional<std::string> TargetCodec::Write(const Target& value) {
   return Quoted(TargetName(value));
 }
-std::string TargetCodec::Json(const Field&) { return JsonTarget(); }
+std::string TargetCodec::Json(const Field&) { return TargetJsonSchema(); }
 
 void TargetListCodec::Read(const DocValue& value, const Field& field,
                            std::vector<Target>* out, DiagnosticLog* log) {
@@ -178,8 +179,8 @@ std::optional<std::string> TargetListCodec::Write(
                            : TargetListText(value);
 }
 std::string TargetListCodec::Json(const Field&) {
-  return absl::StrCat("{\"anyOf\": [", JsonTarget(), ", ",
-                      JsonArrayOf(JsonTarget()), "]}");
+  return absl::StrCat("{\"anyOf\": [", TargetJsonSchema(), ", ",
+                      JsonArrayOf(TargetJsonSchema()), "]}");
 }
 
 void SidesCodec::Read(const DocValue& value, const Field& field,
@@ -195,8 +196,9 @@ void SidesCodec::Read(const DocValue& value, const Field& field,
   std::vector<std::vector<Target>> read;
   for (const DocValue& item : value.items) {
     if (!item.is_array()) {
-      WrongType(item, field, "lists of targets",
-                "put each side in brackets: [[\"leader\"], [\"others\"]]", log);
+      ReportWrongType(item, field, "lists of targets",
+                      "put each side in brackets: [[\"leader\"], [\"others\"]]",
+                      log);
       return;
     }
     TargetListCodec::Read(item, field, &read.emplace_back(), log);
@@ -215,7 +217,7 @@ std::optional<std::string> SidesCodec::Write(
   return absl::StrCat("[", absl::StrJoin(sides, ", "), "]");
 }
 std::string SidesCodec::Json(const Field&) {
-  return JsonArrayOf(JsonArrayOf(JsonTarget()));
+  return JsonArrayOf(JsonArrayOf(TargetJsonSchema()));
 }
 
 void NodeLimitCodec::Read(const DocValue& value, const Field& field,
@@ -225,9 +227,10 @@ void NodeLimitCodec::Read(const DocValue& value, const Field& field,
     *out = {true, 0};
   } else if (value.is_string() && absl::SimpleAtoi(value.text, &count)) {
     // --set passes numbers as text.
-    if (InBounds(count, std::nullopt, value, field, log)) *out = {false, count};
+    if (CheckBounds(count, std::nullopt, value, field, log))
+      *out = {false, count};
   } else if (!value.is_integer()) {
-    WrongType(
+    ReportWrongType(
         value, field, "a number of nodes or \"minority\"",
         "write a number, or \"minority\" for fewer than half of the nodes",
         log);
@@ -239,7 +242,7 @@ std::optional<std::string> NodeLimitCodec::Write(const NodeLimit& value) {
   return value.minority ? "\"minority\"" : absl::StrCat(value.count);
 }
 std::string NodeLimitCodec::Json(const Field& field) {
-  return absl::StrCat("{\"anyOf\": [", JsonInteger(field),
+  return absl::StrCat("{\"anyOf\": [", IntegerSchema(field),
                       ", {\"const\": \"minority\"}]}");
 }
 

@@ -8,8 +8,8 @@ namespace wringer::sim {
 void OnMarkCodec::Read(const DocValue& value, const Field& field,
                        FaultTrigger* out, DiagnosticLog* log) {
   if (!value.is_string()) {
-    WrongType(value, field, "the name of a mark",
-              "write it in quotes, like \"wal.torn_tail\"", log);
+    ReportWrongType(value, field, "the name of a mark",
+                    "write it in quotes, like \"wal.torn_tail\"", log);
     return;
   }
   // The system's checks decide whether it may have marks of its own.
@@ -53,7 +53,7 @@ std::optional<std::string> OnRoleCodec::Write(const FaultTrigger& value) {
              : std::nullopt;
 }
 std::string OnRoleCodec::Json(const Field&) {
-  return JsonChoice({"leader", "followers"});
+  return ChoiceSchema({"leader", "followers"});
 }
 
 }  // namespace wringer::sim

@@ -6,7 +6,7 @@
 namespace wringer::sim {
 namespace {
 
-bool Has(const DocValue& row, Slice key) { return row.Find(key) != nullptr; }
+bool HasKey(const DocValue& row, Slice key) { return row.Find(key) != nullptr; }
 
 // Where to report a missing key: at the kind of the fault.
 Span KindSpan(const DocValue& row) { return Locate(row, "do").span; }
@@ -14,10 +14,10 @@ Span KindSpan(const DocValue& row) { return Locate(row, "do").span; }
 void FinishPartition(const DocValue& row, FaultSpec* fault,
                      DiagnosticLog* log) {
   PartitionParams& p = fault->partition;
-  const bool one_way = Has(row, "from") || Has(row, "to");
-  const int shapes = (Has(row, "isolate") ? 1 : 0) + (one_way ? 1 : 0) +
-                     (Has(row, "bridge") ? 1 : 0) +
-                     (Has(row, "sides") && !Has(row, "bridge") ? 1 : 0);
+  const bool one_way = HasKey(row, "from") || HasKey(row, "to");
+  const int shapes = (HasKey(row, "isolate") ? 1 : 0) + (one_way ? 1 : 0) +
+                     (HasKey(row, "bridge") ? 1 : 0) +
+                     (HasKey(row, "sides") && !HasKey(row, "bridge") ? 1 : 0);
   if (shapes != 1) {
     log->Error(KindSpan(row),
                shapes == 0 ? "partition does not specify which links to cut"
@@ -27,20 +27,20 @@ void FinishPartition(const DocValue& row, FaultSpec* fault,
                "(with two sides, or none)");
     return;
   }
-  if (Has(row, "except") && !Has(row, "isolate")) {
+  if (HasKey(row, "except") && !HasKey(row, "isolate")) {
     log->Error(Locate(row, "except").span, "`except` requires `isolate`",
                "`sides`, `from` and `to` affect only the nodes that they list");
   }
-  if (Has(row, "isolate")) {
+  if (HasKey(row, "isolate")) {
     p.shape = PartitionShape::kIsolate;
   } else if (one_way) {
     p.shape = PartitionShape::kOneWay;
-    if (!Has(row, "from") || !Has(row, "to")) {
+    if (!HasKey(row, "from") || !HasKey(row, "to")) {
       log->Error(KindSpan(row),
                  "a one-way partition requires both `from` and `to`",
                  "add the missing key");
     }
-  } else if (Has(row, "bridge")) {
+  } else if (HasKey(row, "bridge")) {
     p.shape = PartitionShape::kBridge;
     if (!p.sides.empty() && p.sides.size() != 2) {
       log->Error(Locate(row, "sides").span,
@@ -55,14 +55,14 @@ void FinishPartition(const DocValue& row, FaultSpec* fault,
 void FinishLinkFault(const DocValue& row, const FaultSpec& fault,
                      DiagnosticLog* log) {
   const LinkParams& link = fault.link;
-  const bool one_way = Has(row, "from") && Has(row, "to");
-  if (Has(row, "between") == one_way ||
-      (Has(row, "between") && (Has(row, "from") || Has(row, "to")))) {
+  const bool one_way = HasKey(row, "from") && HasKey(row, "to");
+  if (HasKey(row, "between") == one_way ||
+      (HasKey(row, "between") && (HasKey(row, "from") || HasKey(row, "to")))) {
     log->Error(
         KindSpan(row),
         "a link fault needs either `between`, or `from` and `to`",
         "write `between = [a, b]` for both directions, or `from = a, to = b`");
-  } else if (Has(row, "between") && link.between.size() != 2) {
+  } else if (HasKey(row, "between") && link.between.size() != 2) {
     log->Error(Locate(row, "between").span,
                "`between` takes exactly two targets",
                "write between = [\"n1\", \"n2\"]");
@@ -84,7 +84,7 @@ void FinishLinkFault(const DocValue& row, const FaultSpec& fault,
 
 void RequireKey(const DocValue& row, const FaultSpec& fault, Slice key,
                 Slice example, DiagnosticLog* log) {
-  if (!Has(row, key)) {
+  if (!HasKey(row, key)) {
     log->Error(
         KindSpan(row),
         absl::StrCat("this ", NameOf(fault.kind), " fault needs `", key, "`"),
@@ -92,10 +92,10 @@ void RequireKey(const DocValue& row, const FaultSpec& fault, Slice key,
   }
 }
 
-void FinishTime(const DocValue& row, const FaultSpec& fault,
-                DiagnosticLog* log) {
-  if (Has(row, "at") == Has(row, "when")) {
-    const bool both = Has(row, "at");
+void CheckFaultTiming(const DocValue& row, const FaultSpec& fault,
+                      DiagnosticLog* log) {
+  if (HasKey(row, "at") == HasKey(row, "when")) {
+    const bool both = HasKey(row, "at");
     log->Error(
         both ? row.Find("when")->span : KindSpan(row),
         both ? absl::StrCat("fault \"", fault.id, "\" has both `at` and `when`")
@@ -119,11 +119,11 @@ void FinishFault(const DocValue& row, void* object, DiagnosticLog* log) {
                absl::StrCat("invalid fault ID \"", fault->id, "\""),
                "use letters, digits, '-', '_' and '.', without spaces");
   }
-  if (!Has(row, "do") || !row.Find("do")->value.is_string() ||
+  if (!HasKey(row, "do") || !row.Find("do")->value.is_string() ||
       !FindName<FaultKind>(row.Find("do")->value.text)) {
     return;  // already reported; the other checks need the kind
   }
-  FinishTime(row, *fault, log);
+  CheckFaultTiming(row, *fault, log);
   switch (fault->kind) {
     case FaultKind::kPartition:
       return FinishPartition(row, fault, log);

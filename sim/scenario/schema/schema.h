@@ -23,7 +23,7 @@ const Table& RunTableOfGuests();
 // [host], for the capsules of systems that run programs of this machine.
 const Table& HostTable();
 // A table with only these of its keys.
-Table Only(Table table, std::initializer_list<Slice> keys);
+Table WithOnlyKeys(Table table, std::initializer_list<Slice> keys);
 
 // Defined in schema_*.cc.
 const Table& RunTable();
@@ -39,7 +39,7 @@ const Table& FuzzTable();
 const Table& ExpectTable();
 const Table& RegressionTable();
 const Table& SignatureTable();
-const Table& KnownTable();
+const Table& KnownFailuresTable();
 const Table& ShrunkFromTable();
 const Table& CapsuleTable();
 const Table& MatrixTable();

@@ -12,9 +12,9 @@ namespace {
 
 constexpr std::int64_t kMaxValueSize = 1 << 20;
 
-const Table& PlainRunTable() {
+const Table& BlackBoxRunTable() {
   static const Table kTable = [] {
-    Table table = Only(RunTable(), {"length", "settle", "limits"});
+    Table table = WithOnlyKeys(RunTable(), {"length", "settle", "limits"});
     table.fields.insert(
         table.fields.end() - 1,
         Value<ChoiceCodec<Ending>, &RunSpec::ending>(
@@ -26,14 +26,14 @@ const Table& PlainRunTable() {
   return kTable;
 }
 
-const Table& PlainWorkloadTable() {
-  static const Table kTable = Only(WorkloadTable(), {"clients"});
+const Table& BlackBoxWorkloadTable() {
+  static const Table kTable = WithOnlyKeys(WorkloadTable(), {"clients"});
   return kTable;
 }
 
 const Table& StoreKeysTable() {
-  static const Table kTable =
-      Only(FindField(CommonTable(), "workload.keys")->table(), {"count"});
+  static const Table kTable = WithOnlyKeys(
+      FindField(CommonTable(), "workload.keys")->table(), {"count"});
   return kTable;
 }
 
@@ -88,7 +88,7 @@ const Table& StoreLevelsTable() {
 
 }  // namespace
 
-Table Only(Table table, std::initializer_list<Slice> keys) {
+Table WithOnlyKeys(Table table, std::initializer_list<Slice> keys) {
   std::erase_if(table.fields, [keys](const Field& field) {
     return !absl::c_linear_search(keys, field.key);
   });
@@ -97,7 +97,7 @@ Table Only(Table table, std::initializer_list<Slice> keys) {
 
 const Table& RunTableOfGuests() {
   static const Table kTable = [] {
-    Table table = PlainRunTable();
+    Table table = BlackBoxRunTable();
     table.fields.insert(
         table.fields.end() - 1,
         Value<FlagCodec, &RunSpec::park_go_monitor>(
@@ -126,17 +126,17 @@ const Table& HostTable() {
 const Table& StoreWorkloadTable() {
   static const Table kTable = [] {
     Table table =
-        Only(WorkloadTable(), {"clients", "keys", "mix", "accounts", "pace",
-                               "changes", "levels", "timeout"});
+        WithOnlyKeys(WorkloadTable(), {"clients", "keys", "mix", "accounts",
+                                       "pace", "changes", "levels", "timeout"});
     table.fields.insert(
         table.fields.begin() + 1,
-        Value<Maybe<Count32>, &WorkloadSpec::pinned_clients>(
+        Value<OptionalCodec<Count32>, &WorkloadSpec::pinned_clients>(
             "pinned_clients",
             "number of clients that stay with one node even if their requests "
             "fail (default: none, but fuzzing may add some)",
             "3"));
     table.fields.push_back(
-        Value<Maybe<SizeCodec>, &WorkloadSpec::max_value_size>(
+        Value<OptionalCodec<SizeCodec>, &WorkloadSpec::max_value_size>(
             "max_value_size",
             "max size of the values written (default: a few bytes, or chosen "
             "by fuzzing for built-in clients)",
@@ -148,7 +148,7 @@ const Table& StoreWorkloadTable() {
       if (field.key == "mix") field.table = StoreMixTable;
       if (field.key == "levels") field.table = StoreLevelsTable;
       if (field.key == "pace") {
-        field.about = "think time before each operation";
+        field.description = "think time before each operation";
         field.example = "\"closed 10ms..50ms\"";
       }
     }
@@ -160,10 +160,11 @@ const Table& StoreWorkloadTable() {
 const Table& BlackBoxExpectTable() {
   using S = ExpectSpec;
   static const Table kTable = [] {
-    Table table = Only(ExpectTable(), {"consistency", "lost_acks", "sessions",
-                                       "isolation", "staleness", "violation",
-                                       "also", "availability", "write_outage",
-                                       "read_outage", "latency", "throughput"});
+    Table table =
+        WithOnlyKeys(ExpectTable(),
+                     {"consistency", "lost_acks", "sessions", "isolation",
+                      "staleness", "violation", "also", "availability",
+                      "write_outage", "read_outage", "latency", "throughput"});
     table.fields.insert(
         std::ranges::find(table.fields, Slice("availability"), &Field::key),
         {Value<ChoiceCodec<ServiceExpectation>, &S::serves>(
@@ -173,7 +174,7 @@ const Table& BlackBoxExpectTable() {
              "nodes_recover",
              "require that after the faults, every node becomes ready and as "
              "many nodes serve clients as before"),
-         Value<Maybe<StringListCodec>, &S::tolerates_loss_of>(
+         Value<OptionalCodec<StringListCodec>, &S::tolerates_loss_of>(
              "tolerates_loss_of",
              "nodes that are paused in turn after the final reads; the system "
              "must serve without each (default: all, if `serves` implies that "
@@ -191,14 +192,14 @@ const Table& BlackBoxExpectTable() {
 
 const Table& BlackBoxTable() {
   static const Table kTable = [] {
-    Table table =
-        Only(CommonTable(),
-             {"format", "system", "name", "about", "tags", "seed", "run",
-              "cluster", "network", "disk", "clocks", "workload", "faults",
-              "expect", "fuzz", "regression", "known", "capsule"});
+    Table table = WithOnlyKeys(
+        CommonTable(),
+        {"format", "system", "name", "about", "tags", "seed", "run", "cluster",
+         "network", "disk", "clocks", "workload", "faults", "expect", "fuzz",
+         "regression", "known", "capsule"});
     for (Field& field : table.fields) {
-      if (field.key == "run") field.table = PlainRunTable;
-      if (field.key == "workload") field.table = PlainWorkloadTable;
+      if (field.key == "run") field.table = BlackBoxRunTable;
+      if (field.key == "workload") field.table = BlackBoxWorkloadTable;
       if (field.key == "expect") field.table = BlackBoxExpectTable;
     }
     return table;

@@ -12,7 +12,7 @@ namespace wringer::sim {
 namespace {
 
 template <typename... Kinds>
-constexpr std::uint64_t Of(Kinds... kinds) {
+constexpr std::uint64_t KindMask(Kinds... kinds) {
   return ((std::uint64_t{1} << static_cast<unsigned>(kinds)) | ...);
 }
 
@@ -20,36 +20,36 @@ constexpr std::uint64_t Of(Kinds... kinds) {
 constexpr std::uint64_t KindsWhere(bool (*is)(const FaultKindInfo&)) {
   std::uint64_t kinds = 0;
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
-    if (is(kFaultKinds[i])) kinds |= Of(FaultKind(i));
+    if (is(kFaultKinds[i])) kinds |= KindMask(FaultKind(i));
   }
   return kinds;
 }
 
 using K = FaultKind;
-constexpr std::uint64_t kPartitions = Of(K::kPartition);
-constexpr std::uint64_t kLinks = Of(K::kLink);
-constexpr std::uint64_t kShards = KindsWhere([](const FaultKindInfo& kind) {
-  return kind.hits == FaultTargets::kShard;
+constexpr std::uint64_t kPartitionKinds = KindMask(K::kPartition);
+constexpr std::uint64_t kLinkKinds = KindMask(K::kLink);
+constexpr std::uint64_t kShardKinds = KindsWhere([](const FaultKindInfo& kind) {
+  return kind.targets == FaultTargets::kShard;
 });
 constexpr std::uint64_t kNodeFaultKinds =
     KindsWhere([](const FaultKindInfo& kind) {
-      return kind.hits == FaultTargets::kNodes;
+      return kind.targets == FaultTargets::kNodes;
     });
 constexpr std::uint64_t kKindsWithDuration =
-    KindsWhere([](const FaultKindInfo& kind) { return !kind.instant; });
+    KindsWhere([](const FaultKindInfo& kind) { return !kind.is_instant; });
 
 std::uint64_t KindsOfRow(const DocValue& row) {
   const DocEntry* kind = row.Find("do");
   if (kind != nullptr && kind->value.is_string()) {
     if (auto known = FindName<FaultKind>(kind->value.text)) {
-      return Of(*known);
+      return KindMask(*known);
     }
   }
   return ~std::uint64_t{0};
 }
 
 std::uint64_t KindsOfFault(const void* fault) {
-  return Of(static_cast<const FaultSpec*>(fault)->kind);
+  return KindMask(static_cast<const FaultSpec*>(fault)->kind);
 }
 
 // The keys that say what a trigger waits for.
@@ -76,27 +76,28 @@ const Table& TriggerTable() {
   static const Table kTable = InlineTable<S>(
       "A trigger that fires the fault, as an alternative to `at`. Exactly one "
       "of the first eight keys is required.",
-      {Whole<OnMarkCodec>(
+      {WholeObjectField<OnMarkCodec>(
            "mark",
            "fire when this coverage probe is reached or, in your own system, "
            "when this `sometimes` assertion holds",
            "\"wal.torn_tail\""),
-       Whole<OnEventCodec>("event", "fire when this event occurs",
-                           "\"disk-sync\""),
-       Whole<OnRoleCodec>("role", "fire when a node takes this role",
-                          "\"leader\""),
-       Whole<OnFaultCodec>("fault", "fire when the fault with this ID fires",
-                           "\"cut\""),
-       Whole<OnEndCodec>("ended", "fire when the fault with this ID ends",
-                         "\"cut\""),
-       Whole<OnLogCodec>(
+       WholeObjectField<OnEventCodec>("event", "fire when this event occurs",
+                                      "\"disk-sync\""),
+       WholeObjectField<OnRoleCodec>("role", "fire when a node takes this role",
+                                     "\"leader\""),
+       WholeObjectField<OnFaultCodec>(
+           "fault", "fire when the fault with this ID fires", "\"cut\""),
+       WholeObjectField<OnEndCodec>(
+           "ended", "fire when the fault with this ID ends", "\"cut\""),
+       WholeObjectField<OnLogCodec>(
            "log", "your own system only: fire when a node prints this text",
            "\"sending snapshot\""),
-       Whole<OnCallCodec>("call",
-                          "programs only: fire just before this syscall; the "
-                          "calling thread waits until the fault has fired",
-                          "\"rename\""),
-       Whole<OnFunctionCodec>(
+       WholeObjectField<OnCallCodec>(
+           "call",
+           "programs only: fire just before this syscall; the "
+           "calling thread waits until the fault has fired",
+           "\"rename\""),
+       WholeObjectField<OnFunctionCodec>(
            "function",
            "programs only: fire on entry to this function (* is a wildcard); "
            "the thread waits until the fault has fired",
@@ -106,10 +107,10 @@ const Table& TriggerTable() {
            "restrict `call` to this path under /data (* is a wildcard), or to "
            "sockets with \"socket\", \"socket on 80\" or \"socket to 5432\"",
            "\"wal/*.log\""),
-       Value<Maybe<TargetCodec>, &S::node>(
+       Value<OptionalCodec<TargetCodec>, &S::node>(
            "node", "restrict the trigger to this node (default: any node)",
            "\"old-leader\""),
-       Value<Maybe<DurationCodec>, &S::from>(
+       Value<OptionalCodec<DurationCodec>, &S::from>(
            "from",
            "ignore occurrences before this time, measured from the start of "
            "the load (default: count from boot)",
@@ -174,26 +175,27 @@ const std::vector<Field>& CommonFields() {
           "id",
           "unique ID; defaults to the fault type, as in crash and crash-2",
           "\"cut\""),
-      Value<AtCodec, &S::trigger>(
+      Value<AtTimeCodec, &S::trigger>(
           "at", "simulated time at which the fault fires", "\"2s\""),
       WhenField(),
       Value<FaultKindCodec, &S::kind>("do", "fault type", "\"partition\"")
           .Required(),
       Value<TargetListCodec, &S::nodes>("node", "target nodes", "\"leader\"")
-          .For(kNodeFaultKinds),
-      Value<Maybe<DurationRangeCodec>, &S::duration>(
+          .OnlyForKinds(kNodeFaultKinds),
+      Value<OptionalCodec<DurationRangeCodec>, &S::duration>(
           "for",
           "duration; if unset, the fault lasts until a heal or the settle "
           "phase",
           "\"1s..3s\"")
-          .For(kKindsWithDuration),
-      Value<Maybe<DurationCodec>, &S::every>(
+          .OnlyForKinds(kKindsWithDuration),
+      Value<OptionalCodec<DurationCodec>, &S::every>(
           "every", "interval at which the fault repeats", "\"10s\"")
           .AtLeast(kMillisecond),
-      Value<Maybe<Count32>, &S::times>("times",
-                                       "number of times the fault fires; if "
-                                       "unset, it repeats until the load ends",
-                                       "5")
+      Value<OptionalCodec<Count32>, &S::times>(
+          "times",
+          "number of times the fault fires; if "
+          "unset, it repeats until the load ends",
+          "5")
           .Between(1, kMaxRepeats),
       Value<FlagCodec, &S::optional>(
           "optional",
@@ -218,61 +220,61 @@ const std::vector<Field>& NetworkFields() {
           "sides",
           "groups of nodes; the links between different groups are cut",
           "[[\"leader\"], [\"others\"]]")
-          .For(kPartitions),
+          .OnlyForKinds(kPartitionKinds),
       Value<TargetListCodec, &S::partition, &P::isolate>(
           "isolate",
           "nodes to isolate from all other replicas and the config service",
           "\"leader\"")
-          .For(kPartitions),
+          .OnlyForKinds(kPartitionKinds),
       Value<TargetListCodec, &S::partition, &P::except>(
           "except", "nodes that remain reachable from the isolated nodes",
           "\"config\"")
-          .For(kPartitions),
+          .OnlyForKinds(kPartitionKinds),
       Value<TargetListCodec, &S::partition, &P::from>(
           "from", "senders whose messages are dropped in a one-way partition",
           "\"n1\"")
-          .For(kPartitions),
+          .OnlyForKinds(kPartitionKinds),
       Value<TargetListCodec, &S::partition, &P::to>(
           "to", "receivers in a one-way partition", "\"n2\"")
-          .For(kPartitions),
-      Value<Maybe<TargetCodec>, &S::partition, &P::bridge>(
+          .OnlyForKinds(kPartitionKinds),
+      Value<OptionalCodec<TargetCodec>, &S::partition, &P::bridge>(
           "bridge", "node that stays connected to both sides", "\"n3\"")
-          .For(kPartitions),
+          .OnlyForKinds(kPartitionKinds),
       Value<TargetListCodec, &S::link, &L::between>(
           "between", "two targets whose links are affected in both directions",
           "[\"n1\", \"n2\"]")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<TargetListCodec, &S::link, &L::from>(
           "from", "senders, to affect only one direction", "\"n1\"")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<TargetListCodec, &S::link, &L::to>(
           "to", "receivers, to affect only one direction", "\"n2\"")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<DelayCodec, &S::link, &L::delay>("delay", "additional latency",
                                              "\"10ms..50ms\"")
-          .For(kLinks),
-      Value<Maybe<ShareCodec>, &S::link, &L::stragglers>(
+          .OnlyForKinds(kLinkKinds),
+      Value<OptionalCodec<ShareCodec>, &S::link, &L::stragglers>(
           "stragglers", "apply `delay` to only this percentage of messages",
           "\"10%\"")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<ShareCodec, &S::link, &L::loss>(
           "loss", "percentage of messages dropped", "\"20%\"")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<ShareCodec, &S::link, &L::duplicate>(
           "duplicate", "percentage of messages duplicated", "\"5%\"")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<ShareCodec, &S::link, &L::reorder>(
           "reorder",
           "percentage of messages reordered; requires network.order = \"any\"",
           "\"5%\"")
-          .For(kLinks),
-      Value<NewBandwidthCodec, &S::link, &L::bandwidth>(
+          .OnlyForKinds(kLinkKinds),
+      Value<BandwidthOverrideCodec, &S::link, &L::bandwidth>(
           "bandwidth", "bandwidth limit of the link", "\"1Mbit/s\"")
           .AtLeast(1)
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
       Value<FlagCodec, &S::link, &L::hold>(
           "hold", "queue all messages until the fault ends", "true")
-          .For(kLinks),
+          .OnlyForKinds(kLinkKinds),
   };
   return kFields;
 }
@@ -283,29 +285,29 @@ const std::vector<Field>& NodeFields() {
   static const std::vector<Field> kFields = {
       Value<ShareCodec, &S::keep>(
           "keep", "probability that each unsynced change survives", "\"50%\"")
-          .For(Of(K::kPowerLoss, K::kOsCrash)),
+          .OnlyForKinds(KindMask(K::kPowerLoss, K::kOsCrash)),
       Value<Count64, &S::state>(
           "state",
           "if not 0, select the nth of up to 64 possible crash states instead "
           "of using `keep`; higher numbers lose more data",
           "3")
-          .For(Of(K::kPowerLoss)),
+          .OnlyForKinds(KindMask(K::kPowerLoss)),
       Value<OptionalTextCodec, &S::process>(
           "process",
           "choose only among the processes with this name (* is a wildcard)",
           "\"postgres\"")
-          .For(Of(K::kKillProcess)),
+          .OnlyForKinds(KindMask(K::kKillProcess)),
       Value<FlagCodec, &S::keep_root>(
           "keep_root",
           "keep the files outside the volumes, and change only the address",
           "true")
-          .For(Of(K::kRecreate)),
+          .OnlyForKinds(KindMask(K::kRecreate)),
       Value<DurationCodec, &S::by>("by", "size of the clock jump", "\"-400ms\"")
           .Between(-kDay, kDay)
-          .For(Of(K::kClockStep)),
+          .OnlyForKinds(KindMask(K::kClockStep)),
       Value<RateErrorCodec, &S::rate>("rate", "clock drift rate", "\"500ppm\"")
           .Between(-500'000, 500'000)
-          .For(Of(K::kClockDrift)),
+          .OnlyForKinds(KindMask(K::kClockDrift)),
   };
   return kFields;
 }
@@ -315,7 +317,7 @@ const std::vector<Field>& DiskFields() {
   static const std::vector<Field> kFields = {
       Value<SizeCodec, &S::spare>("spare", "free space that remains",
                                   "\"4KiB\"")
-          .For(Of(K::kDiskFull)),
+          .OnlyForKinds(KindMask(K::kDiskFull)),
       Value<FlagSetCodec<IoCalls>, &S::on>(
           "on",
           "I/O operations that fail or hang: read, write, sync, names (name "
@@ -324,52 +326,54 @@ const std::vector<Field>& DiskFields() {
           "writes; the next sync reports the error), lookup (opening an "
           "existing file, stat and listing a directory; not for programs)",
           "[\"write\", \"sync\"]")
-          .For(Of(K::kIoError, K::kIoHang)),
+          .OnlyForKinds(KindMask(K::kIoError, K::kIoHang)),
       Value<Count64, &S::errors>(
           "errors", "number of failures per operation type; 0 means unlimited",
           "3")
-          .For(Of(K::kIoError)),
+          .OnlyForKinds(KindMask(K::kIoError)),
       Value<Count64, &S::writes>(
           "writes", "number of lost writes; 0 means unlimited", "3")
-          .For(Of(K::kLostWrite)),
+          .OnlyForKinds(KindMask(K::kLostWrite)),
       Value<FlagCodec, &S::misdirected>(
           "misdirected", "write the lost data to another page", "true")
-          .For(Of(K::kLostWrite)),
+          .OnlyForKinds(KindMask(K::kLostWrite)),
       Value<Count64, &S::reads>(
           "reads", "number of misdirected reads; 0 means unlimited", "3")
-          .For(Of(K::kMisdirectedRead)),
+          .OnlyForKinds(KindMask(K::kMisdirectedRead)),
       Value<FlagCodec, &S::sticky>(
           "sticky",
           "keep returning wrong data for a location until it is rewritten",
           "true")
-          .For(Of(K::kMisdirectedRead)),
+          .OnlyForKinds(KindMask(K::kMisdirectedRead)),
       Value<FlagCodec, &S::snapshot>(
           "snapshot",
           "roll back the whole disk, like a VM snapshot; otherwise files are "
           "restored from a backup, which a node can detect",
           "true")
-          .For(Of(K::kOldDisk)),
+          .OnlyForKinds(KindMask(K::kOldDisk)),
       Value<ChoiceCodec<FileClass>, &S::files>(
           "files", "class of files to affect", "\"wal\"")
-          .For(Of(K::kIoError, K::kIoHang, K::kBitRot, K::kBadSector,
-                  K::kLostWrite, K::kMisdirectedRead)),
+          .OnlyForKinds(KindMask(K::kIoError, K::kIoHang, K::kBitRot,
+                                 K::kBadSector, K::kLostWrite,
+                                 K::kMisdirectedRead)),
       Value<OptionalTextCodec, &S::path>(
           "path",
           "affect only files whose path contains this text, or matches it if "
           "it has a * wildcard",
           "\"wal/*.log\"")
-          .For(Of(K::kIoError, K::kIoHang, K::kBitRot, K::kBadSector,
-                  K::kLostWrite, K::kMisdirectedRead)),
+          .OnlyForKinds(KindMask(K::kIoError, K::kIoHang, K::kBitRot,
+                                 K::kBadSector, K::kLostWrite,
+                                 K::kMisdirectedRead)),
       Value<NodeCodec, &S::disk_of>(
           "from", "node whose disk is copied to the target", "\"n1\"")
-          .For(Of(K::kForeignDisk)),
+          .OnlyForKinds(KindMask(K::kForeignDisk)),
       Value<Count32, &S::factor>("factor", "slowdown factor", "50")
           .Between(2, 100'000)
-          .For(Of(K::kSlowDisk, K::kSlowCpu)),
+          .OnlyForKinds(KindMask(K::kSlowDisk, K::kSlowCpu)),
       Value<CountRangeCodec, &S::bits>("bits", "number of bits to flip",
                                        "\"1..8\"")
           .Between(1, 4096)
-          .For(Of(K::kBitRot)),
+          .OnlyForKinds(KindMask(K::kBitRot)),
   };
   return kFields;
 }
@@ -377,32 +381,32 @@ const std::vector<Field>& DiskFields() {
 const std::vector<Field>& CommandFields() {
   using S = FaultSpec;
   static const std::vector<Field> kFields = {
-      Value<ChoiceCodec<ConfigAction>, &S::config>(
+      Value<ChoiceCodec<ConfigAction>, &S::config_action>(
           "action", "action to perform on the node", "\"grant\"")
-          .For(Of(K::kConfig)),
+          .OnlyForKinds(KindMask(K::kConfig)),
       Value<NodeListCodec, &S::in_sync>(
           "in_sync",
           "new in-sync set for `grant`; if empty, the config service decides",
           "[\"n2\", \"n3\"]")
-          .For(Of(K::kConfig)),
-      Value<ChoiceCodec<MembershipAction>, &S::membership>(
+          .OnlyForKinds(KindMask(K::kConfig)),
+      Value<ChoiceCodec<MembershipAction>, &S::membership_action>(
           "action", "action to perform on the node", "\"add\"")
-          .For(Of(K::kMembership)),
+          .OnlyForKinds(KindMask(K::kMembership)),
       Value<TextCodec, &S::key>("key",
                                 "for a split, the first key of the new shard; "
                                 "for a move or merge, any key in the shard",
                                 "\"k500\"")
-          .For(kShards),
+          .OnlyForKinds(kShardKinds),
       Value<Count32, &S::group>(
           "group",
           "destination group of the shard, or group whose membership changes",
           "3")
           .Between(0, 1000)
-          .For(Of(K::kMoveShard, K::kMembership)),
+          .OnlyForKinds(KindMask(K::kMoveShard, K::kMembership)),
       Value<TextListCodec, &S::faults>(
           "faults", "IDs of the faults to end; if empty, all faults end",
           "[\"cut\"]")
-          .For(Of(K::kHeal)),
+          .OnlyForKinds(KindMask(K::kHeal)),
   };
   return kFields;
 }
@@ -417,7 +421,7 @@ std::vector<Field> FaultFields() {
 }
 
 const Table& FaultTable() {
-  static const Table kTable{.about =
+  static const Table kTable{.description =
                                 "Each entry is one fault. Keys apply to the "
                                 "fault types in parentheses.",
                             .style = TableStyle::kInline,
@@ -426,7 +430,7 @@ const Table& FaultTable() {
                             .kinds_of = KindsOfRow,
                             .kinds_of_object = KindsOfFault,
                             .kind_names = NamesOf<FaultKind>,
-                            .finish = FinishFault};
+                            .validate = FinishFault};
   return kTable;
 }
 

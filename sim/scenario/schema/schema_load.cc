@@ -102,8 +102,9 @@ const Table& AvailabilityTable() {
   static const Table kTable = InlineTable<S>(
       "Required share of the time, and of the operations, with successful "
       "responses.",
-      {Value<Maybe<ShareCodec>, &S::min>("min", "min success rate", "\"99%\""),
-       Value<Maybe<DurationCodec>, &S::window>(
+      {Value<OptionalCodec<ShareCodec>, &S::min>("min", "min success rate",
+                                                 "\"99%\""),
+       Value<OptionalCodec<DurationCodec>, &S::window>(
            "window", "window length (default: the whole load)", "\"1s\"")
            .AtLeast(kMillisecond),
        Value<FlagCodec, &S::outside_faults>(
@@ -116,11 +117,11 @@ const Table& LatencyTable() {
   static const Table kTable = InlineTable<S>(
       "Latency limits. Failed operations are included only if they increase "
       "the measured value.",
-      {Value<Maybe<DurationCodec>, &S::p50>("p50", "max median latency",
-                                            "\"2ms\""),
-       Value<Maybe<DurationCodec>, &S::p99>(
+      {Value<OptionalCodec<DurationCodec>, &S::p50>("p50", "max median latency",
+                                                    "\"2ms\""),
+       Value<OptionalCodec<DurationCodec>, &S::p99>(
            "p99", "max 99th percentile latency", "\"60ms\""),
-       Value<Maybe<DurationCodec>, &S::max>(
+       Value<OptionalCodec<DurationCodec>, &S::max>(
            "max", "max latency of any operation", "\"1s\""),
        Value<FlagCodec, &S::outside_faults>(
            "outside_faults", "ignore operations during faults")});
@@ -131,7 +132,8 @@ const Table& ThroughputTable() {
   using S = ThroughputSpec;
   static const Table kTable = InlineTable<S>(
       "Required rate of successful operations in each time window.",
-      {Value<Maybe<Count64>, &S::min>("min", "min operations per second", "500")
+      {Value<OptionalCodec<Count64>, &S::min>(
+           "min", "min operations per second", "500")
            .AtLeast(1),
        Value<DurationCodec, &S::window>("window", "window length")
            .AtLeast(kMillisecond),
@@ -145,7 +147,7 @@ const Table& LagTable() {
   static const Table kTable = InlineTable<S>(
       "Limit on replication lag under load, relative to the most up-to-date "
       "replica.",
-      {Value<Maybe<Count64>, &S::max>(
+      {Value<OptionalCodec<Count64>, &S::max>(
            "max", "max lag in log entries, or in keys if the model has no log",
            "1_000"),
        Value<DurationCodec, &S::catch_up>(
@@ -168,15 +170,15 @@ const Table& LoadChangeTable() {
            "request rate as a percentage of the base rate (with `for`, of the "
            "current rate); 0% stops requests",
            "\"300%\"")
-           .Between(0, 1000 * std::int64_t{kAlways})
+           .Between(0, 1000 * std::int64_t{kAlwaysPpm})
            .Required(),
-       Value<Maybe<DurationCodec>, &S::duration>(
+       Value<OptionalCodec<DurationCodec>, &S::duration>(
            "for", "duration (default: until the load ends)", "\"2s\"")
            .AtLeast(1),
-       Value<Maybe<DurationCodec>, &S::every>(
+       Value<OptionalCodec<DurationCodec>, &S::every>(
            "every", "interval at which the change repeats", "\"20s\"")
            .AtLeast(kMillisecond),
-       Value<Maybe<Count32>, &S::times>(
+       Value<OptionalCodec<Count32>, &S::times>(
            "times",
            "number of occurrences (default: repeat until the load ends)", "3")
            .AtLeast(1)});
@@ -184,7 +186,7 @@ const Table& LoadChangeTable() {
 }
 
 const Table& DayTable() {
-  using S = DaySpec;
+  using S = DailyLoadSpec;
   static const Table kTable = InlineTable<S>(
       "A daily load cycle that peaks at noon and is lowest at midnight.",
       {Value<DurationCodec, &S::length>(
@@ -241,7 +243,7 @@ const Table& RunTable() {
            "healed and liveness is checked; repeated up to ten times while the "
            "cluster makes progress")
            .Between(0, kMaxDuration),
-       Value<ChoiceCodec<CoreRule>, &S::core>(
+       Value<ChoiceCodec<HealedCore>, &S::core>(
            "core",
            "nodes that are healed after the load; only these must converge and "
            "serve requests"),
@@ -262,7 +264,7 @@ std::vector<Field> OperationFields() {
       Value<SizeRangeCodec, &S::values>("values", "size of the values written",
                                         "\"16B..4KiB\"")
           .Between(8, kLargestValue),
-      Value<Maybe<SizeCodec>, &S::max_value_size>(
+      Value<OptionalCodec<SizeCodec>, &S::max_value_size>(
           "max_value_size",
           "make one value in 256 larger than `values`, up to this size",
           "\"1MiB\"")
@@ -326,7 +328,7 @@ std::vector<Field> ClientFields() {
                                     "write every key before the load starts"),
       Value<FlagCodec, &S::final_reads>(
           "final_reads", "read every key after the settle phase"),
-      Value<Maybe<Count64>, &S::operations>(
+      Value<OptionalCodec<Count64>, &S::operations>(
           "operations",
           "stop after this many operations (default: continue until "
           "run.length)",
@@ -359,20 +361,20 @@ const Table& ExpectTable() {
   static const Table kTable = Section<S>(
       "Requirements for the run. Keys that are not set default to the "
       "guarantees of the selected design.",
-      {Value<Maybe<ChoiceCodec<Consistency>>, &S::consistency>(
+      {Value<OptionalCodec<ChoiceCodec<Consistency>>, &S::consistency>(
            "consistency", "required consistency model", "\"linearizable\""),
-       Value<Maybe<Count64>, &S::lost_acks>(
+       Value<OptionalCodec<Count64>, &S::lost_acks>(
            "lost_acks", "max number of lost acknowledged writes", "0"),
        Value<FlagSetCodec<SessionGuarantees>, &S::sessions>(
            "sessions", "required session guarantees",
            "[\"read-your-writes\", \"monotonic-reads\"]"),
-       Value<Maybe<ChoiceCodec<txn::Isolation>>, &S::isolation>(
+       Value<OptionalCodec<ChoiceCodec<txn::Isolation>>, &S::isolation>(
            "isolation",
            "required isolation level (default: workload.levels.isolation)",
            "\"serializable\""),
-       Value<Maybe<DurationCodec>, &S::staleness>(
+       Value<OptionalCodec<DurationCodec>, &S::staleness>(
            "staleness", "max staleness of a read", "\"500ms\""),
-       Value<Maybe<ViolationCodec>, &S::violation>(
+       Value<OptionalCodec<ViolationCodec>, &S::violation>(
            "violation",
            "expected violation; the exit code is 0 if it occurs and 1 "
            "otherwise",
@@ -380,7 +382,7 @@ const Table& ExpectTable() {
        Value<ViolationListCodec, &S::also>(
            "also", "violations that are permitted, but not required",
            "[\"safety/promise\"]"),
-       Value<Maybe<DurationCodec>, &S::converges>(
+       Value<OptionalCodec<DurationCodec>, &S::converges>(
            "converges", "max time for replicas to converge after the load",
            "\"5s\""),
        Value<FlagCodec, &S::survives>(
@@ -392,14 +394,14 @@ const Table& ExpectTable() {
            "require recovery under this load, network and disks; if false, as "
            "in `fuzz`, an outage fails only if it continues in a fair world"),
        SubTable<&S::availability>("availability", AvailabilityTable),
-       Value<Maybe<DurationCodec>, &S::write_outage>(
+       Value<OptionalCodec<DurationCodec>, &S::write_outage>(
            "write_outage", "max time without a successful write", "\"2s\""),
-       Value<Maybe<DurationCodec>, &S::read_outage>(
+       Value<OptionalCodec<DurationCodec>, &S::read_outage>(
            "read_outage", "max time without a successful read", "\"2s\""),
        SubTable<&S::latency>("latency", LatencyTable),
        SubTable<&S::throughput>("throughput", ThroughputTable),
        SubTable<&S::lag>("lag", LagTable),
-       Value<Maybe<ShareCodec>, &S::disk_free>(
+       Value<OptionalCodec<ShareCodec>, &S::disk_free>(
            "disk_free", "percentage of each disk that must stay free",
            "\"20%\""),
        Value<MarkListCodec, &S::marks>(
@@ -435,34 +437,36 @@ const Table& SignatureTable() {
       "anything.",
       {Value<TextCodec, &S::rule>("rule", "the violation", "\"liveness/halt\"")
            .Required(),
-       Value<Maybe<Count32>, &S::exit>("exit", "exit code of the process", "1"),
-       Value<Maybe<TextCodec>, &S::signal>(
+       Value<OptionalCodec<Count32>, &S::exit>("exit",
+                                               "exit code of the process", "1"),
+       Value<OptionalCodec<TextCodec>, &S::signal>(
            "signal", "signal that killed the process", "\"SIGSEGV\""),
-       Value<Maybe<TextCodec>, &S::stack>("stack",
-                                          "text in the top three stack frames",
-                                          "\"append < commit\""),
-       Value<Maybe<TextCodec>, &S::log>("log",
-                                        "text in the node's output since its "
-                                        "last start; numbers are ignored",
-                                        "\"log has a gap\""),
-       Value<Maybe<TextCodec>, &S::fate>(
+       Value<OptionalCodec<TextCodec>, &S::stack>(
+           "stack", "text in the top three stack frames",
+           "\"append < commit\""),
+       Value<OptionalCodec<TextCodec>, &S::log>(
+           "log",
+           "text in the node's output since its "
+           "last start; numbers are ignored",
+           "\"log has a gap\""),
+       Value<OptionalCodec<TextCodec>, &S::fate>(
            "fate",
            "what became of a lost write, or where a phantom value came from",
            "\"unsynced\""),
-       Value<Maybe<TextCodec>, &S::name>("name",
-                                         "name of the assertion or workload",
-                                         "\"the files match\"")});
+       Value<OptionalCodec<TextCodec>, &S::name>(
+           "name", "name of the assertion or workload",
+           "\"the files match\"")});
   return kTable;
 }
 
-const Table& KnownTable() {
-  using S = KnownSpec;
+const Table& KnownFailuresTable() {
+  using S = KnownFailuresSpec;
   static const Table kTable = Section<S>(
       "Marks a kept failure as known: runs that match it do not fail a sweep. "
       "Written by `wringer keep --known`.",
       {Value<TextCodec, &S::reason>("reason", "why the failure is accepted",
                                     "\"issue 123\""),
-       Value<Maybe<ShareCodec>, &S::max_rate>(
+       Value<OptionalCodec<ShareCodec>, &S::max_rate>(
            "max_rate",
            "a sweep fails if significantly more of a scenario's runs match",
            "\"15%\""),
@@ -516,11 +520,11 @@ const Table& CapsuleTable() {
            .Required(),
        Value<TextCodec, &S::build>("build",
                                    "Wringer build that produced the capsule"),
-       Value<Maybe<Count64>, &S::faults>(
+       Value<OptionalCodec<Count64>, &S::faults>(
            "faults",
            "number of faults.timeline entries when the capsule was written",
            "3"),
-       Value<Maybe<Count64>, &S::operations>(
+       Value<OptionalCodec<Count64>, &S::operations>(
            "operations",
            "number of workload.script entries when the capsule was written",
            "12"),
@@ -557,7 +561,7 @@ const Table& CommonTable() {
   static const Table kTable = Section<S>(
       "Top-level keys.",
       {Value<FormatCodec, &S::format>("format", "file format version"),
-       Value<Maybe<TextCodec>, &S::system>(
+       Value<OptionalCodec<TextCodec>, &S::system>(
            "system",
            "system under test (default: the executable's default system)",
            "\"kv\""),
@@ -568,7 +572,7 @@ const Table& CommonTable() {
                                         "description; may span multiple lines"),
        Value<TextListCodec, &S::tags>("tags", "tags for selecting scenarios",
                                       "[\"raft\", \"durability\"]"),
-       Value<Maybe<SeedCodec>, &S::seed>(
+       Value<OptionalCodec<SeedCodec>, &S::seed>(
            "seed",
            "random seed; --seed overrides it (default: a new seed per run)",
            "\"0x2f9c41d7\""),
@@ -585,7 +589,7 @@ const Table& CommonTable() {
        SubTable<&S::expect>("expect", ExpectTable),
        SubTable<&S::fuzz>("fuzz", FuzzTable),
        SubTable<&S::regression>("regression", RegressionTable),
-       SubTable<&S::known>("known", KnownTable),
+       SubTable<&S::known>("known", KnownFailuresTable),
        SubTable<&S::matrix>("matrix", MatrixTable),
        SubTable<&S::capsule>("capsule", CapsuleTable)});
   return kTable;

@@ -8,7 +8,7 @@ namespace {
 
 // One kind of random fault: `weight`, `for`, and its own parameters `more`.
 template <typename S>
-Table KindTable(Slice about, std::vector<Field> more) {
+Table RandomFaultTable(Slice about, std::vector<Field> more) {
   std::vector<Field> out = {
       ValueIn<S, Count32, &RandomFault::weight>("weight", "relative frequency",
                                                 "3")
@@ -22,15 +22,16 @@ Table KindTable(Slice about, std::vector<Field> more) {
 }
 
 template <FaultKind kKind>
-const Table& PlainTable() {
-  static const Table kTable = KindTable<RandomFault>(InfoOf(kKind).about, {});
+const Table& BasicRandomFaultTable() {
+  static const Table kTable =
+      RandomFaultTable<RandomFault>(InfoOf(kKind).about, {});
   return kTable;
 }
 
 template <FaultKind kKind>
 const Table& PowerLossTable() {
   using S = RandomPowerLoss;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(kKind).about,
       {Value<ShareCodec, &S::keep>(
           "keep", "probability that each unsynced change survives")});
@@ -40,15 +41,15 @@ const Table& PowerLossTable() {
 const Table& PartitionTable() {
   using S = RandomPartition;
   static const Table kTable =
-      KindTable<S>(InfoOf(FaultKind::kPartition).about,
-                   {Value<FlagSetCodec<PartitionShapes>, &S::shapes>(
-                       "shapes", "partition shapes to choose from")});
+      RandomFaultTable<S>(InfoOf(FaultKind::kPartition).about,
+                          {Value<FlagSetCodec<PartitionShapes>, &S::shapes>(
+                              "shapes", "partition shapes to choose from")});
   return kTable;
 }
 
 const Table& LinkFaultTable() {
   using S = RandomLink;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kLink).about,
       {Value<DelayCodec, &S::delay>("delay", "additional latency"),
        Value<ShareCodec, &S::loss>("loss", "percentage of messages dropped"),
@@ -63,7 +64,7 @@ const Table& LinkFaultTable() {
 const Table& ClockStepTable() {
   using S = RandomClockStep;
   constexpr std::int64_t kDay = std::int64_t{86'400} * kSecond;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kClockStep).about,
       {Value<DurationRangeCodec, &S::by>("by", "size of the clock jump")
            .Between(-kDay, kDay)});
@@ -72,7 +73,7 @@ const Table& ClockStepTable() {
 
 const Table& ClockDriftTable() {
   using S = RandomClockDrift;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kClockDrift).about,
       {Value<RateErrorRangeCodec, &S::rate>("rate", "clock drift rate")
            .Between(-500'000, 500'000)});
@@ -81,7 +82,7 @@ const Table& ClockDriftTable() {
 
 const Table& IoErrorTable() {
   using S = RandomIoError;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kIoError).about,
       {Value<FlagSetCodec<IoCalls>, &S::on>("on", "I/O operations that fail"),
        Value<CountRangeCodec, &S::errors>("errors", "number of failures")
@@ -91,7 +92,7 @@ const Table& IoErrorTable() {
 
 const Table& IoHangTable() {
   using S = RandomIoHang;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kIoHang).about,
       {Value<FlagSetCodec<IoCalls>, &S::on>("on", "I/O operations that hang")});
   return kTable;
@@ -99,7 +100,7 @@ const Table& IoHangTable() {
 
 const Table& SlowDiskTable() {
   using S = RandomSlowDisk;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kSlowDisk).about,
       {Value<CountRangeCodec, &S::factor>("factor", "slowdown factor")
            .Between(2, 100'000)});
@@ -108,7 +109,7 @@ const Table& SlowDiskTable() {
 
 const Table& BitRotTable() {
   using S = RandomBitRot;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kBitRot).about,
       {Value<CountRangeCodec, &S::bits>("bits", "number of bits to flip")
            .Between(1, 4096)});
@@ -117,7 +118,7 @@ const Table& BitRotTable() {
 
 const Table& LostWriteTable() {
   using S = RandomLostWrite;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kLostWrite).about,
       {Value<CountRangeCodec, &S::writes>("writes", "number of lost writes")
            .Between(1, 1'000'000),
@@ -129,7 +130,7 @@ const Table& LostWriteTable() {
 
 const Table& MisdirectedReadTable() {
   using S = RandomMisdirectedRead;
-  static const Table kTable = KindTable<S>(
+  static const Table kTable = RandomFaultTable<S>(
       InfoOf(FaultKind::kMisdirectedRead).about,
       {Value<CountRangeCodec, &S::reads>("reads", "number of misdirected reads")
            .Between(1, 1'000'000),
@@ -140,7 +141,7 @@ const Table& MisdirectedReadTable() {
   return kTable;
 }
 
-const Table& AtMostTable() {
+const Table& FaultLimitsTable() {
   using S = FaultLimits;
   static const Table kTable = InlineTable<S>(
       "Limits on faults. A random fault that would exceed a limit is dropped.",
@@ -169,27 +170,28 @@ const Table& RandomFaultsTable() {
       "fault types that you list are injected.",
       {Value<DurationCodec, &S::from>("from", "earliest start time of a fault",
                                       "\"5s\""),
-       Value<Maybe<DurationCodec>, &S::until>(
+       Value<OptionalCodec<DurationCodec>, &S::until>(
            "until", "latest start time of a fault (default: run.length)",
            "\"28s\""),
        Value<DurationRangeCodec, &S::gap>("gap", "time between faults")
            .AtLeast(1),
-       SubTable<&S::at_most>("at_most", AtMostTable),
+       SubTable<&S::at_most>("at_most", FaultLimitsTable),
        Value<ShareCodec, &S::config>("config",
                                      "percentage of node faults that target a "
                                      "member of a Raft config service"),
-       SubTable<&S::crash>("crash", PlainTable<FaultKind::kCrash>),
+       SubTable<&S::crash>("crash", BasicRandomFaultTable<FaultKind::kCrash>),
        SubTable<&S::power_loss>("power-loss",
                                 PowerLossTable<FaultKind::kPowerLoss>),
-       SubTable<&S::pause>("pause", PlainTable<FaultKind::kPause>),
-       SubTable<&S::wipe>("wipe", PlainTable<FaultKind::kWipe>),
+       SubTable<&S::pause>("pause", BasicRandomFaultTable<FaultKind::kPause>),
+       SubTable<&S::wipe>("wipe", BasicRandomFaultTable<FaultKind::kWipe>),
        SubTable<&S::partition>("partition", PartitionTable),
        SubTable<&S::link>("link", LinkFaultTable),
        SubTable<&S::clock_step>("clock-step", ClockStepTable),
        SubTable<&S::clock_drift>("clock-drift", ClockDriftTable),
-       SubTable<&S::clock_freeze>("clock-freeze",
-                                  PlainTable<FaultKind::kClockFreeze>),
-       SubTable<&S::disk_full>("disk-full", PlainTable<FaultKind::kDiskFull>),
+       SubTable<&S::clock_freeze>(
+           "clock-freeze", BasicRandomFaultTable<FaultKind::kClockFreeze>),
+       SubTable<&S::disk_full>("disk-full",
+                               BasicRandomFaultTable<FaultKind::kDiskFull>),
        SubTable<&S::io_error>("io-error", IoErrorTable),
        SubTable<&S::slow_disk>("slow-disk", SlowDiskTable),
        SubTable<&S::bit_rot>("bit-rot", BitRotTable),
@@ -197,10 +199,11 @@ const Table& RandomFaultsTable() {
        SubTable<&S::lost_write>("lost-write", LostWriteTable),
        SubTable<&S::os_crash>("os-crash", PowerLossTable<FaultKind::kOsCrash>),
        SubTable<&S::bad_sector>("bad-sector",
-                                PlainTable<FaultKind::kBadSector>),
-       SubTable<&S::ignored_sync>("ignored-sync",
-                                  PlainTable<FaultKind::kIgnoredSync>),
-       SubTable<&S::old_disk>("old-disk", PlainTable<FaultKind::kOldDisk>),
+                                BasicRandomFaultTable<FaultKind::kBadSector>),
+       SubTable<&S::ignored_sync>(
+           "ignored-sync", BasicRandomFaultTable<FaultKind::kIgnoredSync>),
+       SubTable<&S::old_disk>("old-disk",
+                              BasicRandomFaultTable<FaultKind::kOldDisk>),
        SubTable<&S::misdirected_read>("misdirected-read",
                                       MisdirectedReadTable)});
   return kTable;

@@ -45,18 +45,18 @@ struct RegionsCodec {
   static void Read(const DocValue& value, const Field& field, NetworkSpec*,
                    DiagnosticLog* log) {
     if (value.is_string() && FindTopology(value.text) != nullptr) return;
-    WrongType(
+    ReportWrongType(
         value, field, "a topology",
         absl::StrCat("write \"", absl::StrJoin(Names(), "\" or \""), "\""),
         log);
   }
   static std::optional<std::string> Write(const NetworkSpec&) { return {}; }
-  static std::string Json(const Field&) { return JsonChoice(Names()); }
+  static std::string Json(const Field&) { return ChoiceSchema(Names()); }
 };
 
 Field ProfileField() {
-  Field field =
-      Whole<NetworkProfileCodec>("profile", "preset for the values below");
+  Field field = WholeObjectField<NetworkProfileCodec>(
+      "profile", "preset for the values below");
   field.assign = settings::AssignMember<NetworkSpec, &NetworkSpec::profile>;
   return field;
 }
@@ -73,15 +73,15 @@ const Table& LinkTable() {
            "from", "senders, to override only one direction", "\"n5\""),
        Value<TargetListCodec, &S::to>(
            "to", "receivers, to override only one direction", "\"n1\""),
-       Value<Maybe<DelayCodec>, &S::latency>(
+       Value<OptionalCodec<DelayCodec>, &S::latency>(
            "latency", "overrides network.latency", "\"28ms..34ms\""),
-       Value<Maybe<ShareCodec>, &S::loss>("loss", "overrides network.loss",
-                                          "\"1%\""),
-       Value<Maybe<ShareCodec>, &S::duplicate>(
+       Value<OptionalCodec<ShareCodec>, &S::loss>(
+           "loss", "overrides network.loss", "\"1%\""),
+       Value<OptionalCodec<ShareCodec>, &S::duplicate>(
            "duplicate", "overrides network.duplicate", "\"1%\""),
-       Value<Maybe<ShareCodec>, &S::reorder>(
+       Value<OptionalCodec<ShareCodec>, &S::reorder>(
            "reorder", "overrides network.reorder", "\"1%\""),
-       Value<Maybe<BandwidthCodec>, &S::bandwidth>(
+       Value<OptionalCodec<BandwidthCodec>, &S::bandwidth>(
            "bandwidth", "overrides network.bandwidth", "\"10Mbit/s\"")},
       FinishLink);
   return kTable;
@@ -108,10 +108,11 @@ const Table& NetworkTable() {
       "The simulated network. `profile` sets the defaults, and explicit keys "
       "override them.",
       {ProfileField(),
-       Whole<RegionsCodec>("regions",
-                           "assign nodes and clients round-robin to three "
-                           "regions, with published inter-region latencies",
-                           "\"three-continents\""),
+       WholeObjectField<RegionsCodec>(
+           "regions",
+           "assign nodes and clients round-robin to three "
+           "regions, with published inter-region latencies",
+           "\"three-continents\""),
        Value<ChoiceCodec<MessageOrder>, &S::order>(
            "order", "message ordering on each link"),
        Value<DelayCodec, &S::quality, &Q::latency>(
@@ -129,7 +130,7 @@ const Table& NetworkTable() {
            "reorder_by", "max additional delay of a reordered message"),
        Value<BandwidthCodec, &S::quality, &Q::bandwidth>(
            "bandwidth", "bandwidth per link and direction", "\"1Gbit/s\""),
-       Value<Maybe<BandwidthCodec>, &S::port>(
+       Value<OptionalCodec<BandwidthCodec>, &S::port>(
            "port", "total outgoing bandwidth per node (default: unlimited)",
            "\"1Gbit/s\""),
        Rows<&S::links>("links", LinkTable,
@@ -140,12 +141,12 @@ const Table& NetworkTable() {
 const Table& DiskTable() {
   using S = DiskSpec;
   static const Table kTable{
-      .about = "The disk of every node.",
+      .description = "The disk of every node.",
       .fields =
           {
               Value<ChoiceCodec<DiskDevice>, &S::device>(
                   "device", "device model, which determines I/O latency"),
-              Value<Maybe<DurationRangeCodec>, &S::flush>(
+              Value<OptionalCodec<DurationRangeCodec>, &S::flush>(
                   "flush",
                   "time to flush the device's write cache (default: depends on "
                   "`device`)",
@@ -183,7 +184,7 @@ const Table& DiskTable() {
                   .Between(64 * 1024, std::int64_t{1} << 40),
           },
       .defaults = DefaultOf<S>,
-      .finish = [](const DocValue& table, void* object, DiagnosticLog* log) {
+      .validate = [](const DocValue& table, void* object, DiagnosticLog* log) {
         const auto& disk = *static_cast<const DiskSpec*>(object);
         if (disk.sector != 512 && disk.sector != 4096) {
           log->Error(Locate(table, "sector").span,

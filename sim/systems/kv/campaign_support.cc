@@ -45,20 +45,20 @@ ScriptKind KindOf(const PlannedOp& op) {
   return ScriptKind::kGet;
 }
 
-ScriptedOp RowOf(const PlannedOp& op, std::uint32_t client, Nanos at) {
+ScriptedOp ToScriptedOp(const PlannedOp& op, std::uint32_t client, Nanos at) {
   ScriptedOp row;
   row.id = op.id.value();
   row.client = client;
   row.at = at;
   row.kind = KindOf(op);
   row.key = op.key_number;
-  if (op.size > 0) row.value = op.size;
+  if (op.value_size > 0) row.value = op.value_size;
   return row;
 }
 
 // True if the run uses the option at `path` even when the option's own model or
 // engine is not selected.
-bool HasSecondUse(const Scenario& scenario, Slice path) {
+bool IsUsedWhenUnselected(const Scenario& scenario, Slice path) {
   const ConfigServiceKind config = scenario.cluster.config_service;
   if (config != ConfigServiceKind::kNone &&
       DesignOf(scenario).UsesConfigEpochs(scenario)) {
@@ -85,8 +85,8 @@ std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
     const std::vector<Nanos>& due = Kv(result).schedule[client];
     for (std::size_t i = 0; i < due.size(); ++i) {
       rows.push_back(
-          RowOf(source.Make(client, i, due[i] >= scenario.run.length), client,
-                due[i]));
+          ToScriptedOp(source.Make(client, i, due[i] >= scenario.run.length),
+                       client, due[i]));
     }
   }
   absl::c_stable_sort(rows, [](const ScriptedOp& a, const ScriptedOp& b) {
@@ -96,7 +96,7 @@ std::vector<ScriptedOp> OperationsOf(const Scenario& scenario,
 }
 
 bool IsUnusedSetting(const Scenario& scenario, Slice path) {
-  if (HasSecondUse(scenario, path)) return false;
+  if (IsUsedWhenUnselected(scenario, path)) return false;
   const auto below = [path](Slice table) {
     return path.size() > table.size() && path[table.size()] == '.' &&
            path.substr(0, table.size()) == table;

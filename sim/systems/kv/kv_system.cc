@@ -25,22 +25,22 @@
 namespace wringer::sim {
 namespace {
 
-class ClusterRecorders final : public Recorders {
+class ClusterRecorders final : public RecorderFactory {
   std::unique_ptr<SceneRecorder> NewSceneRecorder(
       const Scenario& scenario,
       const SceneRecorder::Options& options) const override {
     return std::make_unique<ClusterScene>(scenario, options);
   }
   std::unique_ptr<CausalPath> NewCausalPath(
-      const PathQuestion& question) const override {
+      const CausalPathQuery& question) const override {
     return std::make_unique<EntryPath>(question);
   }
   std::unique_ptr<StoryRecorder> NewStoryRecorder(
-      const Scenario& scenario, const StoryQuestion& question) const override {
+      const Scenario& scenario, const StoryQuery& question) const override {
     return std::make_unique<ClusterStory>(scenario, question);
   }
-  std::unique_ptr<CopyRecorder> NewCopyRecorder(
-      const std::vector<CopyRecorder::Entry>& entries,
+  std::unique_ptr<WriteCopyRecorder> NewWriteCopyRecorder(
+      const std::vector<WriteCopyRecorder::Entry>& entries,
       const std::vector<NodeId>& nodes) const override {
     return std::make_unique<ClusterCopyRecorder>(entries, nodes);
   }
@@ -66,7 +66,7 @@ class KvSystem final : public System {
     DesignOf(*scenario).SetDefaults(document, scenario);
   }
 
-  std::vector<CrossCheck> Checks() const override {
+  std::vector<CrossCheck> SystemChecks() const override {
     return {
         {CheckDesign, {"cluster", "wal", "replication", "expect"}},
         {CheckWorkload, {"run", "cluster", "wal", "replication", "workload"}},
@@ -98,7 +98,7 @@ class KvSystem final : public System {
             .has_log = design.facts().has_log,
             .has_leader = design.facts().has_leader,
             .sharded = Kv(scenario.cluster).groups > 1,
-            .one_copy = design.CopiesOfAKey(scenario) == 1,
+            .has_single_copy = design.ReplicationFactor(scenario) == 1,
             .uses_config_service = design.UsesConfigEpochs(scenario),
             // Overload protection cannot help clients that evict each other.
             .sheds_load =
@@ -106,13 +106,13 @@ class KvSystem final : public System {
                 Kv(scenario.cluster).sessions >= scenario.workload.clients,
             .syncs_before_ack = SyncsBeforeAck(Kv(scenario).wal),
             .syncs_its_store = SyncsItsStore(Kv(scenario).storage),
-            .node_timeout = patience.wait,
+            .node_timeout = patience.duration,
             .node_timeout_key = patience.key};
   }
 
   std::uint8_t MayViolate(const Scenario& scenario,
                           const std::vector<FaultKind>& kinds) const override {
-    return sim::MayViolate(scenario, kinds);
+    return sim::AllowedViolations(scenario, kinds);
   }
 
   const Inspector* inspector() const override { return &inspector_; }
@@ -122,10 +122,10 @@ class KvSystem final : public System {
     return DesignOf(scenario).SinglePointOfFailure(scenario, reads);
   }
 
-  SystemDescription WordsFor(const Scenario& scenario) const override {
+  SystemDescription DescriptionOf(const Scenario& scenario) const override {
     return DescribeDesign(scenario);
   }
-  const Recorders& recorders() const override { return recorders_; }
+  const RecorderFactory& recorders() const override { return recorders_; }
   const Explainer* explainer() const override { return &explainer_; }
   std::vector<SettingsChange> SuggestedFixes(const Scenario& scenario,
                                              Slice violation) const override {
@@ -133,22 +133,22 @@ class KvSystem final : public System {
   }
 
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
-    return swarm::FactsOf(scenario);
+    return swarm::DesignNemesisFacts(scenario);
   }
   std::vector<Slice> FuzzableKeys() const override {
     return {"run",     "cluster", "storage", "wal",      "replication",
             "network", "disk",    "clocks",  "workload", "workload.levels"};
   }
-  bool IsEnvironment(Slice path) const override {
+  bool IsEnvironmentSetting(Slice path) const override {
     const Slice table = path.substr(0, path.find('.'));
     return table == "network" || table == "disk" || table == "clocks" ||
            (table == "workload" && !absl::StartsWith(path, "workload.levels."));
   }
   GeneratedScenario DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
                               const GenerationOptions& choice) const override {
-    return sim::DrawSwarm(
-        fixed, seed,
-        {.beyond = choice.beyond, .feature = FindFeature(choice.feature)});
+    return sim::DrawSwarm(fixed, seed,
+                          {.beyond_tolerance = choice.beyond_tolerance,
+                           .feature = FindFeature(choice.feature)});
   }
   void RetargetFaults(std::size_t first, Scenario* scenario) const override {
     RetargetToReachedSites(*scenario->seed, first, scenario);
@@ -158,21 +158,21 @@ class KvSystem final : public System {
     for (const Feature& one : AllFeatures()) names.emplace_back(one.name);
     return names;
   }
-  bool CanReach(const Scenario& scenario, Slice mark) const override {
-    return CanReachMark(scenario, mark);
+  bool CanReachMark(const Scenario& scenario, Slice mark) const override {
+    return sim::CanReachMark(scenario, mark);
   }
 
   std::vector<ScriptedOp> ScriptOf(const Scenario& scenario,
                                    const RunResult& result) const override {
     return OperationsOf(scenario, result);
   }
-  bool IsUnused(const Scenario& scenario, Slice path) const override {
-    return IsUnusedSetting(scenario, path);
+  bool IsUnusedSetting(const Scenario& scenario, Slice path) const override {
+    return sim::IsUnusedSetting(scenario, path);
   }
   bool RemoveNode(NodeId node, Scenario* scenario) const override {
     return RemoveReplica(node, scenario);
   }
-  std::vector<std::pair<std::string, Scenario>> Variants(
+  std::vector<std::pair<std::string, Scenario>> EquivalentVariants(
       const Scenario& scenario) const override {
     return WithOtherEngines(scenario);
   }

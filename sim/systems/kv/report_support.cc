@@ -36,7 +36,7 @@ struct Choice {
   bool only_reads = false;
 };
 
-const std::vector<Choice>& Choices() {
+const std::vector<Choice>& SaferChoices() {
   static const auto* const choices = new std::vector<Choice>{
       {"primary_backup",
        {"replication.primary_backup.ack=sync"},
@@ -83,7 +83,7 @@ SystemDescription DescribeDesign(const Scenario& scenario) {
 std::vector<SettingsChange> SaferSettings(const Scenario& scenario,
                                           Slice violation) {
   std::vector<SettingsChange> all;
-  for (const Choice& choice : Choices()) {
+  for (const Choice& choice : SaferChoices()) {
     if (choice.only_reads && violation == kLostAckId) continue;
     if (choice.model == nullptr ||
         NameOf(Kv(scenario).replication.model) == Slice(choice.model)) {

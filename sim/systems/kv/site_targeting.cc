@@ -63,12 +63,13 @@ bool NeedsRetargeting(const FaultSpec& fault) {
           fault.trigger.kind == Kind::kCall);
 }
 
-bool FailsACall(const FaultSpec& fault) {
+bool IsCallTriggeredIoError(const FaultSpec& fault) {
   return fault.kind == FaultKind::kIoError && fault.trigger.kind == Kind::kCall;
 }
 
 // Runs the load until `until`, and returns the sites after the quiet start.
-std::vector<Site> Probe(std::uint64_t seed, Nanos until, Scenario scenario) {
+std::vector<Site> DiscoverSites(std::uint64_t seed, Nanos until,
+                                Scenario scenario) {
   scenario.mutants.clear();
   scenario.run.limits.events =
       std::min(scenario.run.limits.events, kMaxProbeEvents);
@@ -81,7 +82,7 @@ std::vector<Site> Probe(std::uint64_t seed, Nanos until, Scenario scenario) {
   RunOptions options;
   options.seed = seed;
   options.until = until;
-  options.oracles = false;
+  options.enables_oracles = false;
   options.run_observers = {&marks};
   if (absl::c_any_of(plan, [](const FaultSpec& fault) {
         return HoldsThread(fault.trigger);
@@ -89,7 +90,7 @@ std::vector<Site> Probe(std::uint64_t seed, Nanos until, Scenario scenario) {
     options.on_site = [&calls](NodeId, Slice call, Slice file,
                                std::optional<Nanos> at) {
       if (at >= swarm::kWarmUpTime)
-        calls[{std::string(call), swarm::PatternOf(file)}].push_back(*at);
+        calls[{std::string(call), swarm::PathPatternOf(file)}].push_back(*at);
     };
   }
   Runner runner(&scenario, &options, &plan);
@@ -124,7 +125,7 @@ const Site* DrawSite(const std::vector<Site>& sites, Kind kind,
       fit.push_back(&site);
   }
   if (fit.empty()) return nullptr;
-  return fit[draw->Count(0, std::uint32_t(fit.size() - 1))];
+  return fit[draw->CountBetween(0, std::uint32_t(fit.size() - 1))];
 }
 
 // Lets the error hit the call of the site, and only its files.
@@ -151,12 +152,13 @@ void RetargetToReachedSites(std::uint64_t seed, std::size_t first_generated,
   }
   if (faults.empty()) return;
   // Only the first fault can hit a rare site, such as a call of recovery.
-  absl::c_stable_partition(
-      faults, [](const FaultSpec* fault) { return FailsACall(*fault); });
+  absl::c_stable_partition(faults, [](const FaultSpec* fault) {
+    return IsCallTriggeredIoError(*fault);
+  });
   swarm::Draw draw(seed, SwarmGroup::kSites, 2);
   const Nanos length = scenario->run.length;
   const std::vector<Site> sites =
-      Probe(seed, draw.Between(length / 4, length * 7 / 8), *scenario);
+      DiscoverSites(seed, draw.Between(length / 4, length * 7 / 8), *scenario);
   std::optional<Nanos> first;
   for (FaultSpec* const one : faults) {
     FaultSpec& fault = *one;
@@ -170,18 +172,18 @@ void RetargetToReachedSites(std::uint64_t seed, std::size_t first_generated,
     } else {
       fault.trigger.text = site->call;
       fault.trigger.file = site->file;
-      if (FailsACall(fault)) FailCallAt(*site, &fault);
+      if (IsCallTriggeredIoError(fault)) FailCallAt(*site, &fault);
     }
     if (first) {
       fault.trigger.from = draw.Between(*first + 1, (*first + length) / 2 + 1);
     } else {
-      first =
-          site->visits[draw.Count(0, std::uint32_t(site->visits.size() - 1))];
+      first = site->visits[draw.CountBetween(
+          0, std::uint32_t(site->visits.size() - 1))];
       fault.trigger.from = first;
     }
     // Hit the node that has reached the site, instead of an arbitrary one.
     if (fault.nodes.size() == 1 && fault.nodes[0].kind == Target::Kind::kNode) {
-      fault.nodes = {Target::Of(Role::kSame)};
+      fault.nodes = {Target::Of(Role::kTriggerNode)};
     }
   }
 }

@@ -34,17 +34,17 @@ std::string DiskFile::ReadAll() {
 }
 
 void DiskFile::Append(Slice bytes) {
-  before_call_("write");
+  before_call_hook_("write");
   ThrowUnlessOk(file_->WriteAt(file_->Size(), bytes));
 }
 
 void DiskFile::Truncate(std::uint64_t size) {
-  before_call_("ftruncate");
+  before_call_hook_("ftruncate");
   ThrowUnlessOk(file_->Truncate(size));
 }
 
 void DiskFile::Sync() {
-  before_call_("fsync");
+  before_call_hook_("fsync");
   ThrowUnlessOk(file_->Sync());
 }
 
@@ -71,7 +71,7 @@ Operation::Operation(Node* node, Kind kind, Slice key, Slice expected)
 
 Operation::~Operation() {
   sim::CallRecorder* const recorder = node_->host_->recorder();
-  if (!ended_ && recorder != nullptr) recorder->Abandoned(number_);
+  if (!ended_ && recorder != nullptr) recorder->EndAsAbandoned(number_);
 }
 
 NodeId Operation::End(bool fits) {
@@ -86,20 +86,20 @@ NodeId Operation::End(bool fits) {
 
 void Operation::Written() {
   const NodeId server = End(kind_ != Kind::kGet);
-  if (auto* calls = node_->host_->recorder()) calls->Written(number_, server);
+  if (auto* calls = node_->host_->recorder()) calls->EndWrite(number_, server);
 }
 
 void Operation::Read(Slice value) {
   const NodeId server = End(kind_ != Kind::kPut);
   if (auto* calls = node_->host_->recorder()) {
-    calls->Read(number_, server, value);
+    calls->EndRead(number_, server, value);
   }
 }
 
 void Operation::Failed(Slice error) {
   const NodeId server = End(true);
   if (auto* calls = node_->host_->recorder()) {
-    calls->Failed(number_, server, error);
+    calls->EndAsFailed(number_, server, error);
   }
 }
 
@@ -124,11 +124,12 @@ Transaction::~Transaction() {
 void Transaction::Read(Slice key, Slice value) {
   ClaimKey(node_->host_, key, /*by_transaction=*/true);
   sim::CallRecorder* const calls = node_->host_->recorder();
-  if (value == value_ || !known_.emplace(key).second || calls == nullptr)
+  if (value == value_ || !keys_with_known_value_.emplace(key).second ||
+      calls == nullptr)
     return;
   reports::TxnAccess& access = calls->AccessOf(number_, key);
   access.reads = true;
-  access.seen = access.replaced = sim::CallRecorder::TagOf(value);
+  access.observed_tag = access.replaced = sim::CallRecorder::TagOf(value);
 }
 
 void Transaction::Write(Slice key) {
@@ -140,7 +141,7 @@ void Transaction::Write(Slice key) {
 
 void Transaction::Replaced(Slice key, Slice value) {
   Write(key);
-  known_.emplace(key);
+  keys_with_known_value_.emplace(key);
   if (auto* calls = node_->host_->recorder()) {
     calls->AccessOf(number_, key).replaced = sim::CallRecorder::TagOf(value);
   }
@@ -148,7 +149,7 @@ void Transaction::Replaced(Slice key, Slice value) {
 
 void Transaction::Committed() {
   for (const std::string& key : written_) {
-    if (known_.contains(key)) continue;
+    if (keys_with_known_value_.contains(key)) continue;
     throw std::logic_error(
         absl::StrCat("call Read() or Replaced() for the key ", key,
                      ", which the transaction writes"));
@@ -172,8 +173,8 @@ void Transaction::End(bool committed) {
 Node::Node(env::Env* env, NodeHost* host)
     : env_(*env),
       host_(host),
-      random_(env->Stream(Purpose("library.node"), env->entropy)),
-      arrived_(env->fibers) {
+      random_(env->Stream(PurposeId("library.node"), env->entropy)),
+      inbox_waiters_(env->fibers) {
   env_.bus->SetReceiver(this);
 }
 
@@ -188,10 +189,10 @@ void Node::Send(NodeId to, std::string bytes) {
 
 void Node::OnMessage(NodeId from, Slice bytes) {
   inbox_.push_back({from, std::string(bytes)});
-  arrived_.WakeOne();
+  inbox_waiters_.WakeOne();
 }
 
-Message Node::Take() {
+Message Node::PopMessage() {
   Message message = std::move(inbox_.front());
   inbox_.pop_front();
   last_sender_ = message.from;
@@ -199,8 +200,8 @@ Message Node::Take() {
 }
 
 Message Node::Receive() {
-  while (inbox_.empty()) arrived_.Wait();
-  return Take();
+  while (inbox_.empty()) inbox_waiters_.Wait();
+  return PopMessage();
 }
 
 std::optional<Message> Node::Receive(Nanos timeout) {
@@ -209,13 +210,13 @@ std::optional<Message> Node::Receive(Nanos timeout) {
     if (Now() >= deadline) return std::nullopt;
     const env::TimerId timer = env_.fibers->ArmTimer(deadline - Now(), this, 0);
     const absl::Cleanup cancel = [&] { env_.fibers->CancelTimer(timer); };
-    arrived_.Wait();
+    inbox_waiters_.Wait();
   }
-  return Take();
+  return PopMessage();
 }
 
 void Node::Spawn(std::function<void()> body) {
-  ++fibers_;
+  ++live_fibers_;
   env_.fibers->Spawn("user", [this, body = std::move(body)] {
     try {
       body();
@@ -223,7 +224,7 @@ void Node::Spawn(std::function<void()> body) {
       host_->OnCheck(sim::Rule::kNoException, "no exception", false, id(),
                      error.what());
     }
-    --fibers_;
+    --live_fibers_;
   });
 }
 
@@ -238,11 +239,11 @@ void Node::Every(Nanos period, std::function<void()> body) {
 
 DiskFile Node::Open(Slice name) {
   DiskFile file;
-  file.before_call_ = [host = host_, node = id(),
-                       path = std::string(name)](Slice call) {
+  file.before_call_hook_ = [host = host_, node = id(),
+                            path = std::string(name)](Slice call) {
     host->BeforeDiskCall(node, call, path);
   };
-  file.before_call_("open");
+  file.before_call_hook_("open");
   auto opened = env_.files->Open(absl::StrCat("/", name), {.create = true});
   ThrowUnlessOk(opened.status());
   file.file_ = *std::move(opened);

@@ -59,7 +59,7 @@ class DiskFile {
  private:
   friend class Node;
   std::unique_ptr<env::File> file_;
-  std::function<void(Slice call)> before_call_;
+  std::function<void(Slice call)> before_call_hook_;
 };
 
 // An operation of a client on a register, for the consistency checkers. End it
@@ -130,7 +130,8 @@ class Transaction {
   std::size_t number_ = 0;
   std::string value_;
   std::set<std::string> written_;
-  std::set<std::string> known_;  // keys whose earlier value is known
+  // Keys whose earlier value is known.
+  std::set<std::string> keys_with_known_value_;
   bool ended_ = false;
 };
 
@@ -203,23 +204,23 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   void SetState(Slice state);
 
   // True if all its fibers have returned.
-  bool finished() const { return fibers_ == 0; }
+  bool finished() const { return live_fibers_ == 0; }
 
  private:
   friend class Operation;
   friend class Transaction;
   void OnMessage(NodeId from, Slice bytes) override;
-  void OnTimer(std::uint64_t) override { arrived_.WakeAll(); }
-  Message Take();
+  void OnTimer(std::uint64_t) override { inbox_waiters_.WakeAll(); }
+  Message PopMessage();
   SharedObjects& shared();
 
   const env::Env& env_;
   NodeHost* const host_;
   RandomStream random_;
   std::deque<Message> inbox_;
-  env::WaitQueue arrived_;
+  env::WaitQueue inbox_waiters_;
   NodeId last_sender_;
-  int fibers_ = 0;
+  int live_fibers_ = 0;
 };
 
 }  // namespace wringer

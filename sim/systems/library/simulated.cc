@@ -74,7 +74,7 @@ class LibraryDeployment final : public BlackBox,
     if (!parts_.store) return absl::OkStatus();
     const absl::Status first =
         generated_.AwaitFirstRequest([] { return false; });
-    if (first.ok() || loop().over()) return absl::OkStatus();
+    if (first.ok() || loop().has_ended_early()) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat(
         "the first request did not succeed within 60 simulated seconds: ",
         first.message()));
@@ -87,7 +87,7 @@ class LibraryDeployment final : public BlackBox,
       testbed().RunToFullEndingTime(scenario().run.settle);
     loop().RunFor(scenario().run.settle,
                   [&] { return absl::c_all_of(parts_.ends, holds); });
-    if (loop().over()) return;
+    if (loop().has_ended_early()) return;
     for (const Simulation::End& end : parts_.ends) {
       assertions().Check({Rule::kInTheEnd, holds(end), end.name}, kNoNode);
     }
@@ -148,7 +148,7 @@ class LibraryDeployment final : public BlackBox,
       if (runtime.alive() && runtime.incarnation() == life)
         runtime.Unpark(fiber);
     };
-    if (OnSite(node, call, file, world().now(), release)) runtime.Park();
+    if (OnSyscallSite(node, call, file, world().now(), release)) runtime.Park();
   }
   std::optional<Nanos> TrueTime() override { return world().now(); }
   CallRecorder* recorder() override { return &calls(); }
@@ -162,11 +162,13 @@ class LibraryDeployment final : public BlackBox,
 // Custom clients may need the whole recovery time for their work, so their runs
 // have no short ending.
 const Table& CustomRunTable() {
-  static const Table kTable = Only(RunTable(), {"length", "settle", "limits"});
+  static const Table kTable =
+      WithOnlyKeys(RunTable(), {"length", "settle", "limits"});
   return kTable;
 }
 
-void CheckCalls(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
+void CheckSyscallTriggers(const Scenario& scenario,
+                          DiagnosticsByPath* diagnostics) {
   const std::vector<FaultSpec>& timeline = scenario.faults.timeline;
   for (std::size_t i = 0; i < timeline.size(); ++i) {
     const FaultTrigger& trigger = timeline[i].trigger;
@@ -209,17 +211,17 @@ void LibrarySystem::SetDefaults(const DocValue& document,
   }
 }
 
-std::vector<CrossCheck> LibrarySystem::Checks() const {
-  std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
-  checks.push_back({CheckCalls, {"faults"}});
+std::vector<CrossCheck> LibrarySystem::SystemChecks() const {
+  std::vector<CrossCheck> checks = BlackBoxSystem::SystemChecks();
+  checks.push_back({CheckSyscallTriggers, {"faults"}});
   return checks;
 }
 
 NemesisFacts LibrarySystem::NemesisFactsOf(const Scenario& scenario) const {
   NemesisFacts facts = BlackBoxSystem::NemesisFactsOf(scenario);
   facts.handles_io_errors = parts_.handles_disk_errors;
-  facts.has_shared_load = parts_.store != nullptr;
-  facts.max_pinned_per_node = parts_.store ? 4 : 0;
+  facts.follows_workload_mix = parts_.store != nullptr;
+  facts.max_pinned_clients_per_node = parts_.store ? 4 : 0;
   facts.max_clients = parts_.store ? 12 : 0;
   return facts;
 }

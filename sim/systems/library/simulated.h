@@ -16,11 +16,11 @@ class LibrarySystem final : public BlackBoxSystem {
   const settings::Table& table() const override { return table_; }
   void SetDefaults(const settings::DocValue& document,
                    Scenario* scenario) const override;
-  std::vector<CrossCheck> Checks() const override;
+  std::vector<CrossCheck> SystemChecks() const override;
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override;
   absl::StatusOr<std::unique_ptr<Deployment>> Deploy(
       Testbed* testbed) const override;
-  SystemDescription WordsFor(const Scenario&) const override {
+  SystemDescription DescriptionOf(const Scenario&) const override {
     return {parts_.name, parts_.name};
   }
 

@@ -22,11 +22,11 @@ namespace wringer {
 namespace {
 
 // The seed of the current run, for a failed assertion to print.
-std::string* abort_line = nullptr;
+std::string* abort_message = nullptr;
 
 void PrintSeed(int signal) {
   [[maybe_unused]] const ssize_t written =
-      write(STDERR_FILENO, abort_line->data(), abort_line->size());
+      write(STDERR_FILENO, abort_message->data(), abort_message->size());
   std::signal(signal, SIG_DFL);
   std::raise(signal);
 }
@@ -55,11 +55,11 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
   const bool pinned =
       runs == Runs::kBeforeFuzzing && !sim::NeedsEverySeedAsWritten(base);
   std::string again;
-  abort_line = &again;
+  abort_message = &again;
   const auto on_abort = std::signal(SIGABRT, PrintSeed);
   const absl::Cleanup restore = [on_abort] { std::signal(SIGABRT, on_abort); };
   fiber::StackSlabCache stacks;
-  sim::Probes probes(&base, {.on = true});
+  sim::Probes probes(&base, {.enabled = true});
   std::string untested = "no seed was run";
   std::map<std::string, std::uint64_t> checks;
   std::map<std::string, std::string> missed;  // why, by the id of the step
@@ -74,12 +74,12 @@ std::string FirstFailureOf(const sim::Scenario& base, std::uint64_t seeds,
     std::string finding;
     const sim::RunRequest run{.scenario = *drawn.scenario,
                               .seed = seed,
-                              .replay = again,
+                              .replay_command = again,
                               .defers_coverage_checks = true,
                               .stacks = &stacks,
                               .finding = &finding};
     const sim::RunRecord record = sim::RunAndJudge(run);
-    probes.Learn(seed, record);
+    probes.RecordReachedSites(seed, record);
     const bool replays = i == 1 || i == seeds;
     if (replays && sim::RunAndJudge(run).digest != record.digest) {
       return absl::StrCat(

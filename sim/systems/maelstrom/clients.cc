@@ -46,14 +46,15 @@ std::set<std::uint64_t> KeysUsed(const reports::History& history) {
 // Nodes may need seconds for an election, and a script does not wait for one.
 WorkloadPlan PlanOf(const Scenario& scenario) {
   const Exercise& exercise = ExerciseOf(scenario);
-  std::vector<Request> pings = {Request::kPut};
+  std::vector<RequestKind> pings = {RequestKind::kPut};
   if (absl::c_linear_search(KindsOf(exercise.workload), kCas))
-    pings.push_back(Request::kCas);
-  if (HasReads(exercise.workload)) pings.insert(pings.begin(), Request::kGet);
+    pings.push_back(RequestKind::kCas);
+  if (HasReads(exercise.workload))
+    pings.insert(pings.begin(), RequestKind::kGet);
   return {.mix = {MixOf(exercise.workload)},
           .pings = std::move(pings),
-          .gap = exercise.gap,
-          .idle_time = RecoveryOf(exercise),
+          .open_loop_interval = exercise.gap,
+          .idle_time = RecoveryTimeOf(exercise),
           .retry_time = scenario.run.settle};
 }
 
@@ -69,8 +70,8 @@ class ExerciseClients::Process final : public Client {
     ScriptedOp op =
         next.scripted != nullptr
             ? *next.scripted
-            : all_.builder_.Complete(next.kind, after_load, context_.generator,
-                                     context_.random);
+            : all_.builder_.DrawOperation(next.kind, after_load,
+                                          context_.generator, context_.random);
     if (next.scripted == nullptr) op.id = all_.last_id_ + 1;
     op.client = number();
     op.at = now;
@@ -80,14 +81,14 @@ class ExerciseClients::Process final : public Client {
     if (!reports::WasServed(all_.history_, call) && FailsOver()) ++turn_;
   }
 
-  absl::Status Ping(Request request) override {
-    const ScriptKind kind = request == Request::kGet   ? kGet
-                            : request == Request::kCas ? kCas
-                                                       : kPut;
+  absl::Status Ping(RequestKind request) override {
+    const ScriptKind kind = request == RequestKind::kGet   ? kGet
+                            : request == RequestKind::kCas ? kCas
+                                                           : kPut;
     return Send(kind, kPingKey, Phase::kRecovery);
   }
 
-  absl::Status Repeat(Request, const std::string& key) override {
+  absl::Status RepeatRequest(RequestKind, const std::string& key) override {
     std::uint64_t number = 0;
     if (!absl::SimpleAtoi(key, &number)) number = 0;
     return Send(kGet, number, Phase::kRecovery);
@@ -95,12 +96,12 @@ class ExerciseClients::Process final : public Client {
 
   std::vector<FinalRequest> FinalReads(StringMap<std::string>*) override {
     if (!HasReads(all_.workload_)) return {Final(kPut, 0)};
-    all_.builder_.Rewind();
+    all_.builder_.RewindConsumers();
     std::vector<FinalRequest> reads;
     const std::set<std::uint64_t> keys = KeysUsed(all_.history_);
     for (const std::uint64_t key : keys) {
-      reads.push_back(
-          {Request::kGet, NameOf(key), [=, this] { return ReadToEnd(key); }});
+      reads.push_back({RequestKind::kGet, NameOf(key),
+                       [=, this] { return ReadToEnd(key); }});
     }
     if (all_.workload_ != maelstrom::Workload::kKafka) return reads;
     // These come last, because they move the client's position in the log.
@@ -146,9 +147,9 @@ class ExerciseClients::Process final : public Client {
   }
 
   FinalRequest Final(ScriptKind kind, std::uint64_t key) {
-    const Request request = kind == kGet     ? Request::kGet
-                            : kind == kMulti ? Request::kTransaction
-                                             : Request::kPut;
+    const RequestKind request = kind == kGet     ? RequestKind::kGet
+                                : kind == kMulti ? RequestKind::kTransaction
+                                                 : RequestKind::kPut;
     return {request, NameOf(key),
             [=, this] { return Send(kind, key, Phase::kFinal); }};
   }
@@ -181,7 +182,7 @@ class ExerciseClients::Process final : public Client {
         continue;
       }
       if (!all_.builder_.LagsBehind(number(), key) ||
-          all_.waits_for_logs_++ >= kMaxWaitsForLogs) {
+          all_.log_wait_count_++ >= kMaxWaitsForLogs) {
         return absl::OkStatus();
       }
       all_.world_.node(context_.machine)->Sleep(kSecond);
@@ -204,7 +205,7 @@ ExerciseClients::ExerciseClients(Testbed* testbed, Transport* transport)
 
 std::vector<NodeId> ExerciseClients::ServersOf(NodeId client) const {
   const std::uint32_t nodes = scenario_.cluster.nodes;
-  const std::uint32_t first = client == FinalMachine()
+  const std::uint32_t first = client == FinalClientMachine()
                                   ? last_server_.value() - 1
                                   : client.value() - kClientNodeBase - 1;
   std::vector<NodeId> servers;
@@ -224,7 +225,7 @@ NodeRequirement ExerciseClients::RequirementOfEachNode() const {
   if (NodesServedConcurrently(nodes)) return NodeRequirement::kServe;
   const bool leader_only =
       OnlyOneServedWithoutFaults() && !NodesServedConcurrently(2);
-  if (testbed_.driver->changes() > 0 && !leader_only)
+  if (testbed_.driver->change_count() > 0 && !leader_only)
     return NodeRequirement::kServeAsInControlRun;
   const auto responded = [](const Exchange& call) {
     return !call.response.empty();
@@ -256,7 +257,7 @@ const Exchange& ExerciseClients::Call(const ScriptedOp& op, NodeId node,
   const NodeId client(kClientNodeBase + op.client);
   NodeRuntime& runtime = *world_.node(client);
   Session& session = sessions_[client];
-  std::string body = absl::StrCat("{", builder_.Members(op),
+  std::string body = absl::StrCat("{", builder_.BodyMembers(op),
                                   ",\"msg_id\":", ++session.last_msg_id, "}");
   const reports::MessageIndex message = transport_.Send(client, node, body);
   const std::size_t index =
@@ -271,12 +272,12 @@ const Exchange& ExerciseClients::Call(const ScriptedOp& op, NodeId node,
                             {message, world_.scenario_now()});
   last_id_ = std::max(last_id_, op.id);
   session.op = op;
-  session.pending = index;
+  session.pending_exchange = index;
   session.caller = runtime.self();
   session.has_more = false;
   const env::TimerId timer =
       runtime.ArmTimer(scenario_.workload.timeout, this, client.value());
-  while (session.pending) runtime.Park();
+  while (session.pending_exchange) runtime.Park();
   runtime.CancelTimer(timer);
   return history_.exchanges()[index];
 }
@@ -288,9 +289,10 @@ void ExerciseClients::OnTimer(std::uint64_t client) {
 }
 
 void ExerciseClients::Abandon(Session* session) {
-  if (!session->pending) return;
-  history_.CompleteExchange(*std::exchange(session->pending, std::nullopt),
-                            Outcome::kUnknown, {.ns = world_.scenario_now()});
+  if (!session->pending_exchange) return;
+  history_.CompleteExchange(
+      *std::exchange(session->pending_exchange, std::nullopt),
+      Outcome::kUnknown, {.ns = world_.scenario_now()});
 }
 
 bool ExerciseClients::NodesServedInRotation(
@@ -350,7 +352,7 @@ Outcome ExerciseClients::NoteError(const Json& body, Exchange* call) {
       conflict ? kConflictError
                : absl::StrCat("error ", code, text.empty() ? "" : ": ",
                               reports::Excerpt(text)));
-  return IsDefinite(code) ? Outcome::kFail : Outcome::kUnknown;
+  return IsDefiniteError(code) ? Outcome::kFail : Outcome::kUnknown;
 }
 
 std::string ExerciseClients::OnResponse(NodeId id,
@@ -361,13 +363,13 @@ std::string ExerciseClients::OnResponse(NodeId id,
   if (!answered || *answered < 1 || *answered > client.last_msg_id) {
     return "\"in_reply_to\" must be the msg_id of a request from this client";
   }
-  if (*answered != client.last_msg_id || !client.pending) return "";
-  const std::size_t index = *client.pending;
+  if (*answered != client.last_msg_id || !client.pending_exchange) return "";
+  const std::size_t index = *client.pending_exchange;
   Exchange& call = history_.exchange(index);
   const Json request = reports::RequestOf(call);
   std::string problem = reports::ResponseFormatError(call.type, request, body);
   if (!problem.empty()) return problem;
-  client.pending.reset();
+  client.pending_exchange.reset();
   world_.node(id)->Unpark(client.caller);
   call.response = JsonText(body);
   call.response_message = message;

@@ -51,7 +51,7 @@ class ExerciseClients final : public ClientProcesses, private env::TimerTarget {
 
   // ---- ClientProcesses ----
   std::vector<NodeId> ServersOf(NodeId client) const override;
-  NodeId FinalMachine() const override { return FinalClient(scenario_); }
+  NodeId FinalClientMachine() const override { return FinalClient(scenario_); }
   NodeRequirement RequirementOfEachNode() const override;
   void Launch(const Context& context,
               std::function<void(Client*)> body) override;
@@ -73,8 +73,9 @@ class ExerciseClients final : public ClientProcesses, private env::TimerTarget {
   struct Session {
     bool running = false;
     std::int64_t last_msg_id = 0;
-    std::optional<std::size_t> pending;  // index into History::exchanges
-    ScriptedOp op;                       // of that call
+    // Index into History::exchanges.
+    std::optional<std::size_t> pending_exchange;
+    ScriptedOp op;  // of that call
     env::FiberId caller{};
     bool has_more = false;  // the last response was a poll that made progress
   };
@@ -109,7 +110,7 @@ class ExerciseClients final : public ClientProcesses, private env::TimerTarget {
   std::map<NodeId, Session> sessions_;
   std::optional<bool> fails_over_;  // decided after the load
   NodeId last_server_{1};           // the final client asks it first
-  int waits_for_logs_ = 0;
+  int log_wait_count_ = 0;
 };
 
 }  // namespace wringer::sim::maelstrom

@@ -33,9 +33,9 @@ using reports::MessageIndex;
 // A log line with these words names the node's state: "wringer-state leader".
 constexpr Slice kStateMarker = "wringer-state ";
 // The sender of `init` and `topology`. Its messages do not use the network.
-constexpr Slice kOperator = "c0";
+constexpr Slice kSetupSender = "c0";
 constexpr std::uint16_t kMessagePort = 1;
-constexpr Nanos kInitLimit = 10 * kSecond;
+constexpr Nanos kInitTimeout = 10 * kSecond;
 
 class ExerciseDeployment final : public GuestDeployment, private Transport {
  public:
@@ -50,8 +50,8 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   };
   struct Server {
     std::optional<MessageIndex> unserved;  // `init` or `topology`
-    std::vector<QueuedMessage>
-        held;  // requests of clients, until it has answered
+    // Requests of clients, until it has answered.
+    std::vector<QueuedMessage> held;
   };
 
   // ---- GuestDeployment ----
@@ -63,7 +63,7 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   absl::Status Report() override;
   void ShutDown() override;
   void StartServer(Machine* host) override;
-  bool TakeMessage(const guest::OutputLine& line) override;
+  bool ConsumeProtocolLine(const guest::OutputLine& line) override;
   void OnLogLine(const guest::OutputLine& line) override;
   void OnExit(const guest::CommandExit& exit) override;
 
@@ -73,13 +73,14 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   MessageIndex Send(NodeId client, NodeId node,
                     const std::string& body) override;
   void OnWriteAcked(NodeId node) override {
-    Trigger(FaultEvent::kWriteAcked, node);
+    TriggerFaults(FaultEvent::kWriteAcked, node);
   }
   bool HasFailed() const override;
 
   // ---- messages ----
   void Listen(NodeId party, guest::NetworkStack* stack);
-  MessageIndex Record(std::string from, std::string to, std::string text);
+  MessageIndex RecordMessage(std::string from, std::string to,
+                             std::string text);
   void NoteArrival(MessageIndex event);
   void TraceMessage(Slice word, const reports::Message& message);
   void Transmit(NodeId from, NodeId to, MessageIndex event, Slice line);
@@ -97,7 +98,7 @@ class ExerciseDeployment final : public GuestDeployment, private Transport {
   // takes too long causes a protocol error.
   void AwaitInit();
   // The first running node that has not responded to `init` or `topology`.
-  const Server* SilentServer() const;
+  const Server* FindUnresponsiveServer() const;
   // The time of the world by which it must.
   Nanos InitDeadline() const;
 
@@ -172,7 +173,7 @@ void ExerciseDeployment::StartServer(Machine* host) {
   const NodeId node = host->id();
   GuestDeployment::StartServer(host);
   if (!status()->ok()) return;
-  Listen(node, guests().Stack(node));
+  Listen(node, guests().NetworkStackOf(node));
   programs_[node] = {};
   SendSetupMessage(node, InitMembers(given_, node), 1);
 }
@@ -185,18 +186,19 @@ void ExerciseDeployment::ShutDown() {
 // ---- messages. A datagram has the index of its event, a space, and the line.
 
 void ExerciseDeployment::Listen(NodeId party, guest::NetworkStack* stack) {
-  stack->Receive({guest::kAnyAddress, kMessagePort},
-                 [this, party](guest::Endpoint, Slice data) {
-                   const std::pair<Slice, Slice> parts =
-                       absl::StrSplit(data, absl::MaxSplits(' ', 1));
-                   QueuedMessage parcel{.line = std::string(parts.second)};
-                   // A program could send datagrams of its own to this port.
-                   if (!absl::SimpleAtoi(parts.first, &parcel.event) ||
-                       parcel.event >= log_.messages.size()) {
-                     return;
-                   }
-                   Receive(party, std::move(parcel));
-                 });
+  stack->StartReceiving(
+      {guest::kAnyAddress, kMessagePort},
+      [this, party](guest::Endpoint, Slice data) {
+        const std::pair<Slice, Slice> parts =
+            absl::StrSplit(data, absl::MaxSplits(' ', 1));
+        QueuedMessage parcel{.line = std::string(parts.second)};
+        // A program could send datagrams of its own to this port.
+        if (!absl::SimpleAtoi(parts.first, &parcel.event) ||
+            parcel.event >= log_.messages.size()) {
+          return;
+        }
+        Receive(party, std::move(parcel));
+      });
 }
 
 // The network's own trace shows only the sizes of datagrams.
@@ -206,7 +208,7 @@ void ExerciseDeployment::TraceMessage(Slice word,
       ParseNodeName(word == "send" ? message.from : message.to);
   if (message.to.empty() || !parties_.contains(NodeName(party))) return;
   env::Trace* const trace = testbed().trace.ForNode(party);
-  if (!trace->on(env::Component::kClient)) return;
+  if (!trace->enabled(env::Component::kClient)) return;
   trace->Log(env::Component::kClient, word,
              absl::StrCat(message.from, " -> ", message.to, " ", message.text));
 }
@@ -216,8 +218,8 @@ void ExerciseDeployment::NoteArrival(MessageIndex event) {
   TraceMessage("recv", log_.messages[event]);
 }
 
-MessageIndex ExerciseDeployment::Record(std::string from, std::string to,
-                                        std::string text) {
+MessageIndex ExerciseDeployment::RecordMessage(std::string from, std::string to,
+                                               std::string text) {
   log_.messages.push_back({world().scenario_now(), std::move(from),
                            std::move(to), std::move(text)});
   TraceMessage("send", log_.messages.back());
@@ -227,7 +229,7 @@ MessageIndex ExerciseDeployment::Record(std::string from, std::string to,
 MessageIndex ExerciseDeployment::Send(NodeId client, NodeId node,
                                       const std::string& body) {
   const std::string name = NodeName(client);
-  const MessageIndex event = Record(name, NodeName(node), body);
+  const MessageIndex event = RecordMessage(name, NodeName(node), body);
   Transmit(client, node, event,
            EnvelopeLine(event, name, NodeName(node), body));
   return event;
@@ -253,7 +255,7 @@ void ExerciseDeployment::Transmit(NodeId from, NodeId to, MessageIndex event,
     return workload_.Stop();
   }
   guest::NetworkStack* const stack =
-      IsClient(from) ? stacks_[from].get() : guests().Stack(from);
+      IsClient(from) ? stacks_[from].get() : guests().NetworkStackOf(from);
   stack->SendDatagram({guest::kAnyAddress, kMessagePort},
                       {guest::AddressOf(to), kMessagePort},
                       absl::StrCat(event, " ", line));
@@ -285,7 +287,7 @@ void ExerciseDeployment::Receive(NodeId party, QueuedMessage parcel) {
   CountServiceRequest(asker->second, *message);
   const std::string body = services_.HandleRequest(*message);
   const MessageIndex event =
-      Record(message->dest, NodeName(asker->second), body);
+      RecordMessage(message->dest, NodeName(asker->second), body);
   Transmit(party, asker->second, event,
            EnvelopeLine(event, message->dest, message->src, body));
 }
@@ -314,21 +316,22 @@ void ExerciseDeployment::SendSetupMessage(NodeId node,
   const std::string body =
       absl::StrCat("{", members, ",\"msg_id\":", msg_id, "}");
   const MessageIndex event =
-      Record(std::string(kOperator), NodeName(node), body);
+      RecordMessage(std::string(kSetupSender), NodeName(node), body);
   programs_[node].unserved = event;
-  Deliver(node, {event, EnvelopeLine(event, kOperator, NodeName(node), body)});
+  Deliver(node,
+          {event, EnvelopeLine(event, kSetupSender, NodeName(node), body)});
 }
 
 void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
   const auto refuse = [&](std::string problem) {
-    ReportError({Record(NodeName(node), "", "(stdout) " + line), false, line,
-                 std::move(problem)});
+    ReportError({RecordMessage(NodeName(node), "", "(stdout) " + line), false,
+                 line, std::move(problem)});
   };
   const absl::StatusOr<Envelope> message = ParseEnvelope(line);
   if (!message.ok()) return refuse(std::string(message.status().message()));
   // A node may pass a message on, with the `src` that it had.
   for (const std::string* name : {&message->src, &message->dest}) {
-    if (parties_.contains(*name) || *name == kOperator) continue;
+    if (parties_.contains(*name) || *name == kSetupSender) continue;
     return refuse(
         absl::StrCat("unknown destination \"", Excerpt(*name),
                      "\"; `init` names the nodes, and "
@@ -336,7 +339,7 @@ void ExerciseDeployment::OnMessageLine(NodeId node, const std::string& line) {
   }
   const auto to = parties_.find(message->dest);
   const MessageIndex event =
-      Record(NodeName(node), message->dest, JsonText(message->body));
+      RecordMessage(NodeName(node), message->dest, JsonText(message->body));
   if (to != parties_.end()) {
     if (!IsClient(to->second)) {
       storm_detector_.NoteBody(world().now(), node, to->second, message->body);
@@ -374,7 +377,7 @@ std::string ExerciseDeployment::OnSetupReply(NodeId node, const Json& reply) {
   return "";
 }
 
-bool ExerciseDeployment::TakeMessage(const guest::OutputLine& line) {
+bool ExerciseDeployment::ConsumeProtocolLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   if (line.is_stderr) return false;
   if (Up(node) && line.command.id == guests().MainCommand(node)) {
@@ -385,7 +388,7 @@ bool ExerciseDeployment::TakeMessage(const guest::OutputLine& line) {
 
 void ExerciseDeployment::OnLogLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
-  Record(NodeName(node), "", line.text);
+  RecordMessage(NodeName(node), "", line.text);
   // An exception may end only the thread of one handler.
   exceptions_[node].Add(line.at, line.text);
   if (const std::string text = exceptions_[node].Text(line.at);
@@ -404,8 +407,8 @@ void ExerciseDeployment::OnLogLine(const guest::OutputLine& line) {
 void ExerciseDeployment::OnExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   if (!Up(node) || exit.command.id != guests().MainCommand(node)) return;
-  Record(NodeName(node), "",
-         absl::StrCat(reports::kExitLinePrefix, exit.code, ")"));
+  RecordMessage(NodeName(node), "",
+                absl::StrCat(reports::kExitLinePrefix, exit.code, ")"));
   GuestDeployment::OnExit(exit);
 }
 
@@ -416,7 +419,7 @@ void ExerciseDeployment::ReportError(reports::ProtocolError error) {
 
 // ---- phases
 
-auto ExerciseDeployment::SilentServer() const -> const Server* {
+auto ExerciseDeployment::FindUnresponsiveServer() const -> const Server* {
   for (const auto& [node, server] : programs_) {
     if (Up(node) && server.unserved) return &server;
   }
@@ -426,14 +429,15 @@ auto ExerciseDeployment::SilentServer() const -> const Server* {
 // Before the load, both times are 0.
 Nanos ExerciseDeployment::InitDeadline() const {
   const RunResult& result = testbed().result;
-  return result.load_began + result.liveness.healed + kInitLimit;
+  return result.load_began + result.liveness.healed_at + kInitTimeout;
 }
 
 // A program that has exited again is the cause of all that could still fail.
 bool ExerciseDeployment::HasFailed() const {
   return HasFatalError() ||
          !absl::c_all_of(Replicas(), [this](NodeId id) { return Up(id); }) ||
-         (SilentServer() != nullptr && testbed().world.now() >= InitDeadline());
+         (FindUnresponsiveServer() != nullptr &&
+          testbed().world.now() >= InitDeadline());
 }
 
 // An event at the deadline moves the clock even if all nodes are idle.
@@ -443,11 +447,12 @@ void ExerciseDeployment::AwaitInit() {
                                           .kind = EventKind::kWorkload,
                                           .fn = [](void*, std::uint64_t) {}});
   loop().RunUntil(
-      deadline, [this] { return HasFatalError() || SilentServer() == nullptr; },
+      deadline,
+      [this] { return HasFatalError() || FindUnresponsiveServer() == nullptr; },
       kMillisecond);
   world().Cancel(alarm);
-  if (SilentServer() == nullptr || loop().over()) return;
-  ReportError({*SilentServer()->unserved, /*silent=*/true, "",
+  if (FindUnresponsiveServer() == nullptr || loop().has_ended_early()) return;
+  ReportError({*FindUnresponsiveServer()->unserved, /*silent=*/true, "",
                "did not respond within 10 s"});
 }
 
@@ -481,8 +486,8 @@ RecoveryPolicy ExerciseDeployment::recovery_policy() const {
 
 absl::Status ExerciseDeployment::Report() {
   workload_.ShutDown();
-  guest_result().own.As<ExerciseResult>() = {callers_.script(),
-                                             last_exit().has_value()};
+  guest_result().subclass_results.As<ExerciseResult>() = {
+      callers_.script(), last_exit().has_value()};
   const Exercise& exercise = ExerciseOf(given_);
   reports::Requirements& required = testbed().result.history.requirements();
   required.isolation = exercise.consistency.value_or("");
@@ -502,7 +507,8 @@ absl::Status ExerciseDeployment::Report() {
 }  // namespace
 
 const ExerciseResult& ExerciseResultOf(const RunResult& result) {
-  return result.own.As<GuestRunResult>().own.As<ExerciseResult>();
+  return result.system_results.As<GuestRunResult>()
+      .subclass_results.As<ExerciseResult>();
 }
 
 absl::StatusOr<std::unique_ptr<Deployment>> DeployExercise(Testbed* testbed) {

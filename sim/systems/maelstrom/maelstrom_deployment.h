@@ -11,7 +11,7 @@
 
 namespace wringer::sim::maelstrom {
 
-// The content of GuestRunResult::own.
+// The content of GuestRunResult::subclass_results.
 struct ExerciseResult {
   std::vector<ScriptedOp> script;
   bool exited = false;  // a program has ended by itself

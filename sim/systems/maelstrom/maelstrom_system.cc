@@ -57,14 +57,14 @@ const Table& ExerciseTable() {
       "The program and its workload.",
       {Value<BlockTextCodec, &S::run>("run", "shell command that starts a node")
            .Required(),
-       Value<Maybe<StringListCodec>, &S::environment>(
+       Value<OptionalCodec<StringListCodec>, &S::environment>(
            "environment", "NAME=value", "[\"DEBUG=1\"]"),
-       Value<Maybe<StringListCodec>, &S::folders>(
+       Value<OptionalCodec<StringListCodec>, &S::folders>(
            "folders", "additional host directories to mount read-only",
            "[\"/home/me/raft\"]"),
        Value<ChoiceCodec<Workload>, &S::workload>("workload", "the workload")
            .Required(),
-       Value<Maybe<Count32>, &S::first_node>(
+       Value<OptionalCodec<Count32>, &S::first_node>(
            "first_node",
            "number of the first node: 0 for n0, 1 for n1; unset: 1", "0")
            .Between(0, 1),
@@ -81,34 +81,34 @@ const Table& ExerciseTable() {
            "writes_per_key",
            "approximate number of writes before a list or log is replaced")
            .Between(1, 1'000'000),
-       Value<Maybe<TextCodec>, &S::consistency>(
+       Value<OptionalCodec<TextCodec>, &S::consistency>(
            "consistency",
            "isolation levels to check; unset: strict-serializable",
            "\"read-committed\""),
-       Value<Maybe<DurationCodec>, &S::recovery>(
+       Value<OptionalCodec<DurationCodec>, &S::recovery>(
            "recovery",
            "time before the final reads; unset: 10s for sets and counters",
            "\"2s\"")
            .Between(0, 3600 * kSecond),
-       Value<Maybe<ShareCodec>, &S::availability>(
+       Value<OptionalCodec<ShareCodec>, &S::availability>(
            "availability", "fraction of requests that must succeed",
            "\"100%\""),
-       Value<Maybe<Count32>, &S::messages_per_op>(
+       Value<OptionalCodec<Count32>, &S::messages_per_op>(
            "messages_per_op",
            "max messages between nodes and services, per operation", "30"),
-       Value<Maybe<Count32>, &S::service_writes>(
+       Value<OptionalCodec<Count32>, &S::service_writes>(
            "service_writes", "max requests to services, excluding reads", "0"),
-       Value<Maybe<DurationCodec>, &S::median_latency>(
+       Value<OptionalCodec<DurationCodec>, &S::median_latency>(
            "median_latency", "limit on the median stable latency", "\"400ms\""),
-       Value<Maybe<DurationCodec>, &S::max_latency>(
+       Value<OptionalCodec<DurationCodec>, &S::max_latency>(
            "max_latency", "limit on the max stable latency", "\"600ms\"")});
   return kTable;
 }
 
 const Table& RequestRowTable() {
   static const Table kTable = [] {
-    Table table = Only(WorkloadTable().Find("script")->table(),
-                       {"id", "client", "at", "do", "key"});
+    Table table = WithOnlyKeys(WorkloadTable().Find("script")->table(),
+                               {"id", "client", "at", "do", "key"});
     table.fields.push_back(Value<Count64, &ScriptedOp::value>(
         "value",
         "determines the delta of an add, or the steps of a transaction"));
@@ -118,15 +118,15 @@ const Table& RequestRowTable() {
 }
 
 const Table& KeyCountTable() {
-  static const Table kTable =
-      Only(FindField(CommonTable(), "workload.keys")->table(), {"count"});
+  static const Table kTable = WithOnlyKeys(
+      FindField(CommonTable(), "workload.keys")->table(), {"count"});
   return kTable;
 }
 
 const Table& RequestsTable() {
   static const Table kTable = [] {
-    Table table = Only(WorkloadTable(),
-                       {"clients", "keys", "timeout", "script", "script_of"});
+    Table table = WithOnlyKeys(
+        WorkloadTable(), {"clients", "keys", "timeout", "script", "script_of"});
     for (Field& field : table.fields) {
       if (field.key == "keys") field.table = KeyCountTable;
       if (field.key == "script") field.table = RequestRowTable;
@@ -137,7 +137,7 @@ const Table& RequestsTable() {
 }
 
 const Table& ViolationsTable() {
-  static const Table kTable = Only(
+  static const Table kTable = WithOnlyKeys(
       BlackBoxExpectTable(),
       {"violation", "also", "crashes", "nodes_recover", "tolerates_loss_of"});
   return kTable;
@@ -164,7 +164,7 @@ void CheckExercise(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         "strong-session-serializable, strict-serializable");
   }
   if ((exercise.median_latency || exercise.max_latency) &&
-      !IsSet(exercise.workload)) {
+      !IsSetWorkload(exercise.workload)) {
     diagnostics->Error("maelstrom",
                        "latency limits require the broadcast or g-set workload",
                        "remove the latency limits");
@@ -209,7 +209,7 @@ class MaelstromSystem final : public GuestSystem, public NodeNameProvider {
   std::vector<std::string> ExposedPaths(
       const Scenario& scenario) const override {
     std::vector<std::string> paths =
-        scenario.own.As<Exercise>().folders.value_or(
+        scenario.system_data.As<Exercise>().folders.value_or(
             std::vector<std::string>());
     for (const char* path : guest::kSystemDirectories) paths.emplace_back(path);
     return RealPathsOf(paths, {});
@@ -225,7 +225,8 @@ class MaelstromSystem final : public GuestSystem, public NodeNameProvider {
       }
       table.fields.insert(
           std::ranges::find(table.fields, Slice("run"), &Field::key),
-          SubTable<&Scenario::own, kAs<Exercise>>("maelstrom", ExerciseTable));
+          SubTable<&Scenario::system_data, kAs<Exercise>>("maelstrom",
+                                                          ExerciseTable));
       table.fields.push_back(SubTable<&Scenario::host>("host", HostTable));
       return table;
     }();
@@ -250,8 +251,8 @@ class MaelstromSystem final : public GuestSystem, public NodeNameProvider {
     return names;
   }
 
-  std::vector<CrossCheck> Checks() const override {
-    std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
+  std::vector<CrossCheck> SystemChecks() const override {
+    std::vector<CrossCheck> checks = BlackBoxSystem::SystemChecks();
     checks.push_back({CheckExercise, {"maelstrom", "workload"}});
     checks.push_back({CheckRequests, {"maelstrom", "workload"}});
     return checks;
@@ -262,7 +263,7 @@ class MaelstromSystem final : public GuestSystem, public NodeNameProvider {
     return DeployExercise(testbed);
   }
 
-  SystemDescription WordsFor(const Scenario& scenario) const override {
+  SystemDescription DescriptionOf(const Scenario& scenario) const override {
     return {"The program",
             absl::StrCat("workload ", NameOf(ExerciseOf(scenario).workload))};
   }
@@ -271,11 +272,11 @@ class MaelstromSystem final : public GuestSystem, public NodeNameProvider {
       const Scenario& scenario, const RunResult& result) const override {
     std::vector<std::pair<std::string, std::string>> remarks;
     if (!ExerciseResultOf(result).exited)
-      remarks = reports::ExchangeFigures(result.history);
+      remarks = reports::ExchangeStatistics(result.history);
     // Heavy traffic is the usual reason for which a run reaches a limit.
     const reports::MessageLog& log = result.history.message_log();
-    if (log.between_servers > 0 && (result.end == RunEnd::kWallLimit ||
-                                    result.end == RunEnd::kEventLimit)) {
+    if (log.between_servers > 0 && (result.end_reason == RunEnd::kWallLimit ||
+                                    result.end_reason == RunEnd::kEventLimit)) {
       remarks.emplace_back(
           "traffic",
           absl::StrCat("of ", log.between_servers, " messages, ",

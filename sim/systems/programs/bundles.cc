@@ -14,7 +14,7 @@
 namespace wringer::sim {
 
 absl::StatusOr<RunResult> RepeatCapsule(const Scenario& capsule, bool audit) {
-  WR_ASSIGN_OR_RETURN(const DigestTrail trail, TrailOf(*capsule.capsule));
+  WR_ASSIGN_OR_RETURN(const DigestTrail trail, DigestTrailOf(*capsule.capsule));
   RunOptions options;
   options.seed = *capsule.seed;
   if (audit) HostSystemOf(capsule)->RecordSyscalls(&options);
@@ -31,17 +31,18 @@ absl::StatusOr<image::BundleContents> PackFailure(const std::string& path,
   HostSystemOf(*capsule)->RecordHostInfo(result, capsule);
   ImageStore store;
   std::vector<image::Image> images;
-  for (const GuestSpec& group : Programs(*capsule).guests) {
+  for (const GuestSpec& group : ProgramsSpecOf(*capsule).guests) {
     if (group.image.empty()) continue;
     WR_ASSIGN_OR_RETURN(const image::Image* const image,
                         store.Get(*capsule, group));
     images.push_back(*image);
   }
   Scenario packed = *capsule;
-  packed.own.As<ProgramsSpec>().bundle = {ProjectDirectory(*capsule), ""};
-  return image::WriteBundle(path, DumpScenario(packed),
-                            result.own.As<GuestRunResult>().audit.host_usage(),
-                            images);
+  packed.system_data.As<ProgramsSpec>().bundle = {ProjectDirectory(*capsule),
+                                                  ""};
+  return image::WriteBundle(
+      path, DumpScenario(packed),
+      result.system_results.As<GuestRunResult>().audit.host_usage(), images);
 }
 
 absl::StatusOr<Scenario> UnpackFailure(const std::string& path) {

@@ -51,7 +51,7 @@ void ReadCertificates(const std::string& file, Slice text, Newest* newest) {
 }
 
 // Breadth first, and in the order of names.
-void ReadTree(const std::string& top, Newest* newest) {
+void ReadCertificatesUnder(const std::string& top, Newest* newest) {
   namespace fs = std::filesystem;
   std::vector<std::string> paths = {top};
   for (std::size_t i = 0; i < paths.size() && i < kMaxEntriesPerPath; ++i) {
@@ -75,7 +75,7 @@ void ReadTree(const std::string& top, Newest* newest) {
 }  // namespace
 
 absl::Status CheckCertificateDates(const Scenario& scenario) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   // A bundle repeats a run that has passed this check.
   if (spec.start_date || spec.bundle) return absl::OkStatus();
   Newest newest;
@@ -83,7 +83,7 @@ absl::Status CheckCertificateDates(const Scenario& scenario) {
     ReadCertificates("/files/" + file.name, file.text, &newest);
   const guest::HostView view = HostViewOf(scenario);
   for (const std::string& path : NamedHostPaths(scenario))
-    ReadTree(view.RealPath(path), &newest);
+    ReadCertificatesUnder(view.RealPath(path), &newest);
   absl::CivilSecond start;
   if (!absl::ParseLenientCivilTime(kDefaultStartDate, &start) ||
       newest.not_before <= start) {

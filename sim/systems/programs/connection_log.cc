@@ -47,32 +47,34 @@ void ConnectionLog::OnSent(const MessageSent& sent) {
   const std::optional<guest::Packet> packet = guest::DecodePacket(sent.bytes);
   if (!packet || sent.from == sent.to) return;
   env::Trace* const trace = traces_->ForNode(sent.from);
-  if (!packet->data.empty() && trace->on(env::Component::kNetwork)) {
+  if (!packet->data.empty() && trace->enabled(env::Component::kNetwork)) {
     trace->Log(env::Component::kNetwork, kPayloadTraceEvent,
                absl::StrCat("to ", NodeName(sent.to), ": ",
                             PayloadExcerpt(packet->data)));
   }
-  const std::uint64_t id = packet->connection | 1;  // equal for both ends
+  const std::uint64_t id = packet->connection_id | 1;  // equal for both ends
   if (packet->kind == Kind::kSyn) {
-    Connection& asked = open_[id];
-    asked.ends = absl::StrCat("from ", NodeName(sent.from), " to ",
-                              NodeName(sent.to), ":", packet->to.port);
-    if (++asked.requests == 2) {
-      on_event_(sent.from, "still waits for a connection " + asked.ends);
+    Connection& asked = open_connections_[id];
+    asked.endpoints_text =
+        absl::StrCat("from ", NodeName(sent.from), " to ", NodeName(sent.to),
+                     ":", packet->to.port);
+    if (++asked.syn_count == 2) {
+      on_event_(sent.from,
+                "still waits for a connection " + asked.endpoints_text);
     }
     return;
   }
-  const auto found = open_.find(id);
-  if (found == open_.end()) return;
+  const auto found = open_connections_.find(id);
+  if (found == open_connections_.end()) return;
   Connection& known = found->second;
   if (packet->kind == Kind::kSynAck && !std::exchange(known.accepted, true)) {
-    on_event_(sent.from, "accepts a connection " + known.ends);
+    on_event_(sent.from, "accepts a connection " + known.endpoints_text);
   } else if (packet->kind == Kind::kReset || packet->fin) {
     on_event_(sent.from, absl::StrCat(packet->fin      ? "closes"
                                       : known.accepted ? "resets"
                                                        : "refuses",
-                                      " a connection ", known.ends));
-    open_.erase(found);
+                                      " a connection ", known.endpoints_text));
+    open_connections_.erase(found);
   }
 }
 

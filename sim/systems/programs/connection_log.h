@@ -25,14 +25,14 @@ class ConnectionLog final : public MessageWatcher {
 
  private:
   struct Connection {
-    std::string ends;  // "from c1 to n1:6379"
-    int requests = 0;  // how often its SYN was sent
+    std::string endpoints_text;  // "from c1 to n1:6379"
+    int syn_count = 0;           // how often its SYN was sent
     bool accepted = false;
   };
 
   TraceHub* const traces_;
   const std::function<void(NodeId, Slice)> on_event_;
-  std::map<std::uint64_t, Connection> open_;
+  std::map<std::uint64_t, Connection> open_connections_;
 };
 
 }  // namespace wringer::sim

@@ -16,7 +16,7 @@
 namespace wringer::sim {
 namespace {
 
-absl::Status GroupError(Slice problem, Slice advice) {
+absl::Status ErrorWithAdvice(Slice problem, Slice advice) {
   return absl::InvalidArgumentError(
       absl::StrCat(problem, guest::kAdvicePrefix, advice));
 }
@@ -26,17 +26,17 @@ absl::StatusOr<std::string> MountPoint(const image::Image& image, Slice path) {
   WR_ASSIGN_OR_RETURN(std::string resolved,
                       image::ResolveInRoot(image.root(), path));
   if (CanBeMountPoint(resolved)) return resolved;
-  return GroupError(absl::StrCat("invalid mount point \"", path, "\""),
-                    "choose another directory");
+  return ErrorWithAdvice(absl::StrCat("invalid mount point \"", path, "\""),
+                         "choose another directory");
 }
 
-// Until ArrangeDisks, `on_disk` has the volume's name or host path, or is
+// Until ArrangeDisks, `path_on_disk` has the volume's name or host path, or is
 // empty.
 absl::StatusOr<guest::Volume> VolumeOf(const Scenario& scenario, NodeId node,
                                        const image::Image& image,
                                        const VolumeSpec& spec) {
   guest::Volume volume{
-      .on_disk = ExpandPlaceholders(scenario, node, spec.source),
+      .path_on_disk = ExpandPlaceholders(scenario, node, spec.source),
       .read_only = spec.read_only};
   WR_ASSIGN_OR_RETURN(volume.target, MountPoint(image, spec.target));
   if (!spec.is_host_path()) {
@@ -44,19 +44,21 @@ absl::StatusOr<guest::Volume> VolumeOf(const Scenario& scenario, NodeId node,
     return volume;
   }
   const guest::HostView view = HostViewOf(scenario);
-  volume.on_disk = volume.host_path = GuestPathOf(scenario, volume.on_disk);
+  volume.path_on_disk = volume.host_path =
+      GuestPathOf(scenario, volume.path_on_disk);
   volume.source = view.RealPath(volume.host_path);
   std::error_code error;
   if (std::filesystem::is_other(volume.source, error)) {
-    return GroupError(
-        view.Location(volume.host_path) + " is not a file or directory",
+    return ErrorWithAdvice(
+        view.PathForMessages(volume.host_path) + " is not a file or directory",
         "remove it from `volumes`");
   }
   if (volume.host_path == "/" ||
       guest::IsAtOrUnder(
           ProjectDirectory(scenario),
-          guest::HostView{view.project}.Location(volume.host_path))) {
-    return GroupError(
+          guest::HostView{view.project_directory}.PathForMessages(
+              volume.host_path))) {
+    return ErrorWithAdvice(
         absl::StrCat(
             "the volume \"", spec.source,
             "\" contains the current directory, which changes with each run"),
@@ -77,8 +79,9 @@ absl::Status AddVolumes(const Scenario& scenario, NodeId node,
   const auto claim = [&](const std::string& target) {
     return targets.insert(target).second
                ? absl::OkStatus()
-               : GroupError("two mounts at " + target,
-                            "remove one from `volumes`, `mounts` or `tmpfs`");
+               : ErrorWithAdvice(
+                     "two mounts at " + target,
+                     "remove one from `volumes`, `mounts` or `tmpfs`");
   };
   for (const std::string& path : group.tmpfs) {
     WR_ASSIGN_OR_RETURN(const std::string target, MountPoint(image, path));
@@ -111,8 +114,8 @@ bool IsInTree(const guest::HostView& view, std::string inner, Slice outer) {
   return true;
 }
 
-// Sets `on_disk` of each volume from the host to the outermost host path that
-// contains it.
+// Sets `path_on_disk` of each volume from the host to the outermost host path
+// that contains it.
 void JoinNestedSources(const guest::HostView& view,
                        std::vector<guest::GuestNode>* nodes) {
   std::vector<guest::Volume*> volumes;
@@ -126,7 +129,7 @@ void JoinNestedSources(const guest::HostView& view,
     }
   }
   for (guest::Volume* volume : volumes) {
-    volume->on_disk =
+    volume->path_on_disk =
         *std::ranges::find_if(paths, [&](const std::string& outer) {
           return IsInTree(view, volume->host_path, outer);
         });
@@ -140,13 +143,14 @@ void NameVolumes(const std::vector<guest::Volume*>& volumes) {
   std::vector<guest::Volume*> outermost;
   std::vector<guest::Volume*> nested;
   for (guest::Volume* volume : volumes) {
-    const bool is_nested = volume->host_path.size() > volume->on_disk.size();
+    const bool is_nested =
+        volume->host_path.size() > volume->path_on_disk.size();
     (is_nested ? nested : outermost).push_back(volume);
   }
   for (guest::Volume* volume : outermost) {
-    const std::string source = volume->on_disk;
+    const std::string source = volume->path_on_disk;
     if (!source.empty() && by_source.contains(source)) {
-      volume->on_disk = by_source[source];
+      volume->path_on_disk = by_source[source];
       continue;
     }
     std::string name = source.empty() || source.starts_with('/')
@@ -156,19 +160,20 @@ void NameVolumes(const std::vector<guest::Volume*>& volumes) {
     name = name.substr(0, 200);
     while (name == "." || name == ".." || !names.insert(name).second)
       name += "+";
-    volume->on_disk = by_source[source] = "/" + name;
+    volume->path_on_disk = by_source[source] = "/" + name;
   }
   const auto is_file = [](const guest::Volume* volume) {
     std::error_code error;
     return std::filesystem::is_regular_file(volume->source, error);
   };
   if (names.size() == 1 && std::ranges::none_of(outermost, is_file)) {
-    for (guest::Volume* volume : outermost) volume->on_disk = "";
+    for (guest::Volume* volume : outermost) volume->path_on_disk = "";
     by_source.begin()->second = "";
   }
   for (guest::Volume* volume : nested) {
-    volume->on_disk = by_source[volume->on_disk] +
-                      volume->host_path.substr(volume->on_disk.size());
+    volume->path_on_disk =
+        by_source[volume->path_on_disk] +
+        volume->host_path.substr(volume->path_on_disk.size());
   }
 }
 
@@ -193,9 +198,9 @@ absl::StatusOr<std::vector<guest::BindMount>> MountsOf(
     std::error_code error;
     if (!std::filesystem::is_directory(real, error) &&
         !std::filesystem::is_regular_file(real, error)) {
-      return GroupError(
+      return ErrorWithAdvice(
           absl::StrCat("file or directory not found: ",
-                       HostViewOf(scenario).Location(mount.source)),
+                       HostViewOf(scenario).PathForMessages(mount.source)),
           "correct `mounts`; paths are relative to the current directory");
     }
   }
@@ -221,8 +226,9 @@ std::vector<std::string> ArgumentsOf(const Scenario& scenario, NodeId node,
   return all;
 }
 
-absl::Status Configure(const Scenario& scenario, const image::Image& image,
-                       guest::GuestNode* node) {
+absl::Status ConfigureContainer(const Scenario& scenario,
+                                const image::Image& image,
+                                guest::GuestNode* node) {
   const NodeId id = node->runtime->id();
   const GuestSpec& group = GuestOf(scenario, id);
   WR_ASSIGN_OR_RETURN(const image::ImageUser user,
@@ -242,15 +248,15 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
   if (group.run.empty() && RoleOf(group) != NodeRole::kDriver) {
     node->arguments = ArgumentsOf(scenario, id, image);
     if (node->arguments.empty()) {
-      return GroupError("the image has no ENTRYPOINT or CMD",
-                        "add `command` or `run`, or role = \"driver\"");
+      return ErrorWithAdvice("the image has no ENTRYPOINT or CMD",
+                             "add `command` or `run`, or role = \"driver\"");
     }
   }
   if (group.stop_signal.empty() && !image.stop_signal.empty()) {
     const std::optional<int> signal = ParseSignal(image.stop_signal);
     if (!signal) {
-      return GroupError("unknown STOPSIGNAL " + image.stop_signal,
-                        "set `stop_signal`");
+      return ErrorWithAdvice("unknown STOPSIGNAL " + image.stop_signal,
+                             "set `stop_signal`");
     }
     node->stop_signal = *signal;
   }
@@ -266,14 +272,14 @@ absl::Status Configure(const Scenario& scenario, const image::Image& image,
 }
 
 std::string ImageReference(const Scenario& scenario, const GuestSpec& group) {
-  return absl::StrReplaceAll(WithOptions(scenario, group.image),
-                             {{"{variant}", Programs(scenario).variant},
+  return absl::StrReplaceAll(ExpandOptions(scenario, group.image),
+                             {{"{variant}", ProgramsSpecOf(scenario).variant},
                               {"{here}", ProjectDirectory(scenario)}});
 }
 
 // The guest paths of what any node sees of the host.
 std::vector<std::string> VisibleHostPaths(const Scenario& scenario) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   StringSet paths = NamedHostPaths(scenario);
   bool mounts_system = spec.client && spec.client->protocol == "command";
   for (const GuestSpec& group : spec.guests)
@@ -287,7 +293,7 @@ std::vector<std::string> VisibleHostPaths(const Scenario& scenario) {
 }  // namespace
 
 StringSet NamedHostPaths(const Scenario& scenario) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   std::vector<std::string> paths;
   if (spec.client) paths = spec.client->folders;
   for (const GuestSpec& group : spec.guests) {
@@ -311,7 +317,7 @@ StringSet NamedHostPaths(const Scenario& scenario) {
 }
 
 std::vector<std::string> HostPathsOf(const Scenario& scenario) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   if (spec.bundle) {
     // Any capsule can claim to be a bundle that is unpacked in "/".
     std::vector<std::string> paths = RealPathsOf({spec.bundle->directory}, {});
@@ -332,7 +338,7 @@ std::vector<std::string> HostPathsOf(const Scenario& scenario) {
 
 absl::StatusOr<const image::Image*> ImageStore::Get(const Scenario& scenario,
                                                     const GuestSpec& group) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   const std::string reference = ImageReference(scenario, group);
   const std::string key =
       spec.bundle ? spec.bundle->directory + group.image_digest : reference;
@@ -343,7 +349,7 @@ absl::StatusOr<const image::Image*> ImageStore::Get(const Scenario& scenario,
           ? image::OpenBundledImage(spec.bundle->directory, group.image_digest)
           : image::LoadImage(reference, image::DefaultCacheDirectory());
   if (!loaded.ok()) {
-    return GroupError(
+    return ErrorWithAdvice(
         absl::StrCat("cannot load the image \"", reference,
                      "\": ", loaded.status().message()),
         "`image` takes a `docker save` archive, an OCI layout or a directory");
@@ -353,7 +359,7 @@ absl::StatusOr<const image::Image*> ImageStore::Get(const Scenario& scenario,
 
 absl::Status UseImage(const Scenario& scenario, const image::Image& image,
                       guest::GuestNode* node) {
-  const absl::Status status = Configure(scenario, image, node);
+  const absl::Status status = ConfigureContainer(scenario, image, node);
   if (status.ok()) return status;
   return absl::InvalidArgumentError(absl::StrCat(
       "the image of ", NodeName(node->runtime->id()), ": ", status.message()));
@@ -368,9 +374,9 @@ absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
     owners[i] = i;
     if (!(*nodes)[i].container) continue;
     for (const guest::Volume& volume : (*nodes)[i].container->volumes) {
-      if (volume.on_disk.empty()) continue;
+      if (volume.path_on_disk.empty()) continue;
       const std::size_t other =
-          owners[first_users.emplace(volume.on_disk, i).first->second];
+          owners[first_users.emplace(volume.path_on_disk, i).first->second];
       const std::size_t own = owners[i];
       std::replace(owners.begin(), owners.begin() + std::ptrdiff_t(i) + 1,
                    std::max(own, other), std::min(own, other));
@@ -386,7 +392,7 @@ absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
     if (std::ranges::count(owners, owners[i]) == 1) continue;
     const NodeId id = node.runtime->id();
     if (RoleOf(GuestOf(scenario, id)) == NodeRole::kDriver) {
-      return GroupError(
+      return ErrorWithAdvice(
           absl::StrCat("the driver ", NodeName(id),
                        " shares a volume, so a power loss would stop it"),
           "remove the volume, and run the commands that need it on a server");

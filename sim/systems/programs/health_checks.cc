@@ -21,15 +21,15 @@ HealthChecks::HealthChecks(const Testbed* testbed,
   for (const auto& [node, spec] : *specs) {
     if (!spec.command.empty()) checks_[node] = {node, &spec};
   }
-  if (!checks_.empty()) deferred_.Call(kPollInterval, [this] { Poll(); });
+  if (!checks_.empty()) deferred_.Schedule(kPollInterval, [this] { Poll(); });
 }
 
 bool HealthChecks::IsFirstStart() const {
-  return !testbed_.driver->started() && testbed_.driver->changes() == 0;
+  return !testbed_.driver->started() && testbed_.driver->change_count() == 0;
 }
 
 bool HealthChecks::HasPassed(const Check& check) const {
-  return check.passed && check.fault_changes == testbed_.driver->changes();
+  return check.passed && check.fault_changes == testbed_.driver->change_count();
 }
 
 bool HealthChecks::FollowsInterval(const Check& check) const {
@@ -38,26 +38,27 @@ bool HealthChecks::FollowsInterval(const Check& check) const {
 
 void HealthChecks::SetTimer(Check* check, Nanos delay,
                             void (HealthChecks::*fire)(Check*)) {
-  check->timer = ++last_timer_;
-  deferred_.Call(delay, [this, node = check->node, fire, timer = check->timer] {
-    const auto found = checks_.find(node);
-    if (found != checks_.end() && found->second.timer == timer &&
-        guests_.Up(node)) {
-      (this->*fire)(&found->second);
-    }
-  });
+  check->timer_id = ++last_timer_id_;
+  deferred_.Schedule(
+      delay, [this, node = check->node, fire, timer = check->timer_id] {
+        const auto found = checks_.find(node);
+        if (found != checks_.end() && found->second.timer_id == timer &&
+            guests_.IsUp(node)) {
+          (this->*fire)(&found->second);
+        }
+      });
 }
 
 void HealthChecks::Poll() {
-  deferred_.Call(kPollInterval, [this] { Poll(); });
+  deferred_.Schedule(kPollInterval, [this] { Poll(); });
   const FaultDriver& faults = *testbed_.driver;
   if (faults.started() && !faults.ActiveFaults().empty()) return;
   for (auto& [node, check] : checks_) {
-    if (!guests_.Up(node) || HasPassed(check) || FollowsInterval(check))
+    if (!guests_.IsUp(node) || HasPassed(check) || FollowsInterval(check))
       continue;
     // An attempt that has met a fault may hang, and would prove nothing.
-    if (check.fault_changes != faults.changes()) KillAttempt(&check);
-    if (check.running == guest::CommandId{}) Attempt(&check);
+    if (check.fault_changes != faults.change_count()) KillAttempt(&check);
+    if (check.running_command == guest::CommandId{}) StartAttempt(&check);
   }
 }
 
@@ -66,10 +67,10 @@ void HealthChecks::OnStart(NodeId node) {
   if (found == checks_.end() || !FollowsInterval(found->second)) return;
   Check& check = found->second;
   check.start_period_end = testbed_.world.now() + check.spec->start_period;
-  AwaitInterval(&check);
+  ScheduleNextAttempt(&check);
 }
 
-void HealthChecks::AwaitInterval(Check* check) {
+void HealthChecks::ScheduleNextAttempt(Check* check) {
   const bool starting =
       !check->passed && testbed_.world.now() < check->start_period_end;
   SetTimer(check,
@@ -79,50 +80,53 @@ void HealthChecks::AwaitInterval(Check* check) {
 
 void HealthChecks::OnInterval(Check* check) {
   if (FollowsInterval(*check) && testbed_.driver->ActiveFaults().empty())
-    Attempt(check);
+    StartAttempt(check);
 }
 
-void HealthChecks::Attempt(Check* check) {
+void HealthChecks::StartAttempt(Check* check) {
   check->passed = HasPassed(*check);
-  check->fault_changes = testbed_.driver->changes();
-  check->started = testbed_.world.now();
+  check->fault_changes = testbed_.driver->change_count();
+  check->attempt_started_at = testbed_.world.now();
   check->last_line.clear();
   const absl::StatusOr<guest::CommandId> id =
-      guests_.Run(check->node, check->spec->command);
-  if (!id.ok()) return Finish(check, std::string(id.status().message()));
-  check->running = *id;
+      guests_.RunCommand(check->node, check->spec->command);
+  if (!id.ok()) return FinishAttempt(check, std::string(id.status().message()));
+  check->running_command = *id;
   SetTimer(check, check->spec->timeout, &HealthChecks::OnTimeout);
 }
 
 void HealthChecks::KillAttempt(Check* check) {
-  const guest::CommandId id = std::exchange(check->running, {});
-  if (id != guest::CommandId{} && guests_.Up(check->node))
+  const guest::CommandId id = std::exchange(check->running_command, {});
+  if (id != guest::CommandId{} && guests_.IsUp(check->node))
     guests_.KillCommand(check->node, id);
 }
 
 void HealthChecks::OnTimeout(Check* check) {
-  if (check->fault_changes != testbed_.driver->changes()) return;  // see Poll
+  if (check->fault_changes != testbed_.driver->change_count())
+    return;  // see Poll
   KillAttempt(check);
-  Finish(check, "no result within " +
+  FinishAttempt(check,
+                "no result within " +
                     settings::FormatQuantity(check->spec->timeout,
                                              settings::Dimension::kDuration));
 }
 
-void HealthChecks::Finish(Check* check, std::string failure) {
-  check->running = {};
-  check->timer = 0;
+void HealthChecks::FinishAttempt(Check* check, std::string failure) {
+  check->running_command = {};
+  check->timer_id = 0;
   check->failure = std::move(failure);
   if (check->failure.empty()) {
     check->passed = true;
-    check->failures = 0;
+    check->consecutive_failures = 0;
   } else if (FollowsInterval(*check) &&
-             (check->passed || check->started >= check->start_period_end) &&
-             ++check->failures >= check->spec->retries) {
+             (check->passed ||
+              check->attempt_started_at >= check->start_period_end) &&
+             ++check->consecutive_failures >= check->spec->retries) {
     if (std::exchange(check->passed, false))
       relapses_[check->node] = check->failure;
     return;
   }
-  if (FollowsInterval(*check)) AwaitInterval(check);
+  if (FollowsInterval(*check)) ScheduleNextAttempt(check);
 }
 
 std::string HealthChecks::WhyUnhealthy(NodeId node) const {
@@ -137,7 +141,7 @@ std::string HealthChecks::WhyUnhealthy(NodeId node) const {
 NodeId HealthChecks::UnhealthyAtStart() const {
   for (const auto& [node, check] : checks_) {
     if (IsFirstStart() && check.spec->interval &&
-        check.failures >= check.spec->retries)
+        check.consecutive_failures >= check.spec->retries)
       return node;
   }
   return kNoNode;
@@ -162,7 +166,7 @@ void HealthChecks::ResetAll() {
 
 HealthChecks::Check* HealthChecks::Find(const guest::Command& command) {
   const auto found = checks_.find(command.node);
-  return found != checks_.end() && found->second.running == command.id
+  return found != checks_.end() && found->second.running_command == command.id
              ? &found->second
              : nullptr;
 }
@@ -179,11 +183,11 @@ bool HealthChecks::TakeLine(const guest::OutputLine& line) {
 bool HealthChecks::TakeExit(const guest::CommandExit& exit) {
   Check* const check = Find(exit.command);
   if (check == nullptr) return false;
-  Finish(check, exit.code == 0
-                    ? ""
-                    : absl::StrCat("exit code ", exit.code,
-                                   check->last_line.empty() ? "" : ": ",
-                                   check->last_line));
+  FinishAttempt(check, exit.code == 0
+                           ? ""
+                           : absl::StrCat("exit code ", exit.code,
+                                          check->last_line.empty() ? "" : ": ",
+                                          check->last_line));
   return true;
 }
 

@@ -56,13 +56,13 @@ class HealthChecks {
     NodeId node;
     const HealthSpec* spec = nullptr;
     Nanos start_period_end = 0;
-    guest::CommandId running{};
-    Nanos started = 0;  // of the latest attempt
-    // FaultDriver::changes() at the start of the latest attempt.
+    guest::CommandId running_command{};
+    Nanos attempt_started_at = 0;  // of the latest attempt
+    // FaultDriver::change_count() at the start of the latest attempt.
     std::uint64_t fault_changes = 0;
-    std::uint64_t timer = 0;  // the only one that counts; 0: none
+    std::uint64_t timer_id = 0;  // the only one that counts; 0: none
     bool passed = false;
-    std::uint32_t failures = 0;  // in a row, of those that count
+    std::uint32_t consecutive_failures = 0;  // in a row, of those that count
     std::string last_line{};
     std::string failure{};
   };
@@ -72,20 +72,20 @@ class HealthChecks {
   bool FollowsInterval(const Check& check) const;
   void SetTimer(Check* check, Nanos delay, void (HealthChecks::*fire)(Check*));
   void Poll();
-  void AwaitInterval(Check* check);
+  void ScheduleNextAttempt(Check* check);
   void OnInterval(Check* check);
-  void Attempt(Check* check);
+  void StartAttempt(Check* check);
   void KillAttempt(Check* check);
   void OnTimeout(Check* check);
   // An empty `failure` means that the attempt has passed.
-  void Finish(Check* check, std::string failure);
+  void FinishAttempt(Check* check, std::string failure);
   Check* Find(const guest::Command& command);
 
   const Testbed& testbed_;
   guest::Guests& guests_;
   DeferredCalls& deferred_;
   std::map<NodeId, Check> checks_;
-  std::uint64_t last_timer_ = 0;
+  std::uint64_t last_timer_id_ = 0;
   std::map<NodeId, std::string> relapses_;
 };
 

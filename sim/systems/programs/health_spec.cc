@@ -15,11 +15,12 @@ constexpr Nanos kDockerStartInterval = 5 * kSecond;
 constexpr std::uint32_t kDockerRetries = 3;
 
 // Several attempts of a check without Docker's rules fit into the start limit.
-constexpr Nanos kPlainTimeout = 10 * kSecond;
-constexpr Nanos kPlainStartLimit = 60 * kSecond;
+constexpr Nanos kDefaultTimeout = 10 * kSecond;
+constexpr Nanos kDefaultStartLimit = 60 * kSecond;
 
 // An image's value gets the limits of the scenario's key.
-Nanos Merged(std::optional<Nanos> written, Nanos of_image, Nanos fallback) {
+Nanos EffectiveDuration(std::optional<Nanos> written, Nanos of_image,
+                        Nanos fallback) {
   return written.value_or(
       of_image > 0 ? std::clamp(of_image, kMillisecond, kMaxStartTime)
                    : fallback);
@@ -46,8 +47,8 @@ absl::StatusOr<HealthSpec> HealthSpecOf(const Scenario& scenario, NodeId node,
                      ? inherited
                      : ExpandPlaceholders(scenario, node, ready.command),
       .from_image = ready.command.empty() && !inherited.empty(),
-      .timeout = ready.timeout.value_or(kPlainTimeout),
-      .start_limit = ready.within.value_or(kPlainStartLimit)};
+      .timeout = ready.timeout.value_or(kDefaultTimeout),
+      .start_limit = ready.within.value_or(kDefaultStartLimit)};
   if (inherited.empty() && !SelectsDockerRules(ready)) return spec;
   if (spec.command.empty()) {
     return absl::InvalidArgumentError(absl::StrCat(
@@ -57,11 +58,14 @@ absl::StatusOr<HealthSpec> HealthSpecOf(const Scenario& scenario, NodeId node,
         "Only a server gets its image's HEALTHCHECK, and Podman stores one "
         "only with `--format docker`"));
   }
-  spec.timeout = Merged(ready.timeout, of_image.timeout_ns, kDockerTimeout);
-  spec.interval = Merged(ready.interval, of_image.interval_ns, kDockerInterval);
-  spec.start_period = Merged(ready.start_period, of_image.start_period_ns, 0);
-  spec.start_interval = Merged(ready.start_interval, of_image.start_interval_ns,
-                               kDockerStartInterval);
+  spec.timeout =
+      EffectiveDuration(ready.timeout, of_image.timeout_ns, kDockerTimeout);
+  spec.interval =
+      EffectiveDuration(ready.interval, of_image.interval_ns, kDockerInterval);
+  spec.start_period =
+      EffectiveDuration(ready.start_period, of_image.start_period_ns, 0);
+  spec.start_interval = EffectiveDuration(
+      ready.start_interval, of_image.start_interval_ns, kDockerStartInterval);
   spec.retries = ready.retries.value_or(
       of_image.retries > 0 ? static_cast<std::uint32_t>(std::min<std::int64_t>(
                                  of_image.retries, kMaxHealthRetries))

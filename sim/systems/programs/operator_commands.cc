@@ -16,15 +16,15 @@ namespace {
 
 constexpr Nanos kNodePollInterval = 100 * kMillisecond;
 
-std::string SuccessOf(const CommandSpec& spec) {
+std::string SuccessInvariantName(const CommandSpec& spec) {
   return absl::StrCat("\"", spec.name, "\" succeeds");
 }
 
-// The titles of the failures of SuccessOf(spec).
-std::string FailureOf(const CommandSpec& spec) {
+// The titles of the failures of SuccessInvariantName(spec).
+std::string FailureTitle(const CommandSpec& spec) {
   return absl::StrCat("command \"", spec.name, "\" failed");
 }
-std::string TimeoutOf(const CommandSpec& spec) {
+std::string TimeoutTitle(const CommandSpec& spec) {
   return absl::StrCat("command \"", spec.name, "\" did not succeed in time");
 }
 
@@ -40,19 +40,19 @@ OperatorCommands::OperatorCommands(const Testbed* testbed, BlackBox* run,
                                    std::function<bool(NodeId)> is_ready)
     : testbed_(*testbed),
       scenario_(testbed->scenario),
-      run_(*run),
+      black_box_(*run),
       guests_(*guests),
       deferred_(*deferred),
       is_ready_(std::move(is_ready)),
-      random_(run->world().seed(), Purpose("programs.commands")) {
-  for (const CommandSpec& spec : Programs(scenario_).commands) {
+      random_(run->world().seed(), PurposeId("programs.commands")) {
+  for (const CommandSpec& spec : ProgramsSpecOf(scenario_).commands) {
     for (const NodeId node : spec.node == "all"
-                                 ? run_.Replicas()
+                                 ? black_box_.Replicas()
                                  : std::vector{ParseNodeName(spec.node)}) {
       for (std::uint32_t copy = 1; copy <= spec.copies; ++copy) {
         commands_.push_back({.spec = &spec,
                              .target = node,
-                             .copy = copy,
+                             .copy_number = copy,
                              .result = "its node was never up"});
       }
     }
@@ -79,7 +79,7 @@ bool OperatorCommands::busy() const {
   });
 }
 
-Nanos OperatorCommands::TimeoutsOf(CommandTime::Phase phase) const {
+Nanos OperatorCommands::TotalTimeoutOf(CommandTime::Phase phase) const {
   Nanos sum = 0;
   for (const Command& command : commands_) {
     if (command.spec->at.phase == phase)
@@ -97,27 +97,27 @@ bool OperatorCommands::IsFinalCheck(guest::CommandId id) const {
 
 void OperatorCommands::Schedule(Command* command, Nanos delay) {
   command->state = State::kDue;
-  deferred_.Call(delay, [this, command] { Launch(command); });
+  deferred_.Schedule(delay, [this, command] { Launch(command); });
 }
 
 void OperatorCommands::ScheduleAtRandom(Command* command) {
   const Nanos gap = random_.Between(0, 2 * command->spec->every);
   command->state = State::kDone;
-  if (run_.world().scenario_now() + gap < scenario_.run.length)
+  if (black_box_.world().scenario_now() + gap < scenario_.run.length)
     Schedule(command, gap);
 }
 
 NodeId OperatorCommands::NodeFor(const Command& command) {
   if (command.target != kNoNode) return command.target;
-  if (command.spec->node == "leader") return run_.Leader();
-  return run_.Replicas()[random_.Below(run_.Replicas().size())];
+  if (command.spec->node == "leader") return black_box_.Leader();
+  return black_box_.Replicas()[random_.Below(black_box_.Replicas().size())];
 }
 
 void OperatorCommands::Launch(Command* command) {
   if (command->state != State::kDue) return;
   const CommandSpec& spec = *command->spec;
   const NodeId node = NodeFor(*command);
-  if (node == kNoNode || !guests_.Up(node) ||
+  if (node == kNoNode || !guests_.IsUp(node) ||
       (command->interrupted && !is_ready_(node))) {
     if (IsRandom(spec)) return ScheduleAtRandom(command);
     return Schedule(command, kNodePollInterval);
@@ -125,11 +125,11 @@ void OperatorCommands::Launch(Command* command) {
   command->node = node;
   ++command->starts;
   command->interrupted = false;
-  command->fault_changes = testbed_.driver->changes();
-  run_.Log(node,
-           absl::StrCat(kHarnessLinePrefix, "\"", spec.name, "\" begins"));
+  command->fault_changes = testbed_.driver->change_count();
+  black_box_.Log(
+      node, absl::StrCat(kHarnessLinePrefix, "\"", spec.name, "\" begins"));
   if (spec.timeout && (IsRandom(spec) || command->starts == 1)) {
-    deferred_.Call(*spec.timeout, [this, command, start = command->starts] {
+    deferred_.Schedule(*spec.timeout, [this, command, start = command->starts] {
       const bool same_start =
           command->starts == start && command->state == State::kRunning;
       if (same_start || !IsRandom(*command->spec)) TimeOut(command);
@@ -138,13 +138,13 @@ void OperatorCommands::Launch(Command* command) {
   const std::string text = ExpandPlaceholders(scenario_, node, spec.run);
   const bool has_reports = absl::StrContains(
       absl::StrReplaceAll(text, {{"${", ""}}), kReportsPlaceholder);
-  command->reports = has_reports ? guests_.NewDirectory(node) : "";
+  command->junit_directory = has_reports ? guests_.NewDirectory(node) : "";
   // After a dollar sign, the shell means a variable.
-  const auto id = guests_.Run(
-      node,
-      absl::StrReplaceAll(text, {{"${", "${"},
-                                 {"{copy}", absl::StrCat(command->copy)},
-                                 {kReportsPlaceholder, command->reports}}));
+  const auto id = guests_.RunCommand(
+      node, absl::StrReplaceAll(
+                text, {{"${", "${"},
+                       {"{copy}", absl::StrCat(command->copy_number)},
+                       {kReportsPlaceholder, command->junit_directory}}));
   command->state = id.ok() ? State::kRunning : State::kFailed;
   command->id = id.value_or(guest::CommandId{});
   command->result = id.ok() ? "still running" : id.status().ToString();
@@ -155,10 +155,10 @@ void OperatorCommands::Succeed(Command* command) {
   if (IsRandom(*command->spec)) return ScheduleAtRandom(command);
   const CommandTime::Phase phase = command->spec->at.phase;
   command->state = State::kDone;
-  command->ended = run_.world().scenario_now();
+  command->succeeded_at = black_box_.world().scenario_now();
   command->result = absl::StrCat(
       "succeeded on ", NodeName(command->node), " at ",
-      reports::TimestampText(run_.world().scenario_now()),
+      reports::TimestampText(black_box_.world().scenario_now()),
       command->starts > 1 ? absl::StrCat(", on attempt ", command->starts)
                           : "");
   if (phase != CommandTime::Phase::kLoad) Begin(phase);
@@ -181,21 +181,23 @@ void OperatorCommands::TimeOut(Command* command) {
     guests_.KillCommand(command->node, std::exchange(command->id, {}));
     command->result = absl::StrCat("timed out after ", limit);
   }
-  run_.Log(command->node, absl::StrCat(kHarnessLinePrefix, "\"", spec.name,
-                                       "\" timed out after ", limit));
+  black_box_.Log(command->node,
+                 absl::StrCat(kHarnessLinePrefix, "\"", spec.name,
+                              "\" timed out after ", limit));
   if (IsRandom(spec)) return ScheduleAtRandom(command);
-  run_.assertions().Check({Rule::kInTheEnd, false, SuccessOf(spec),
-                           command->result, TimeoutOf(spec)},
-                          command->node);
+  black_box_.assertions().Check(
+      {Rule::kInTheEnd, false, SuccessInvariantName(spec), command->result,
+       TimeoutTitle(spec)},
+      command->node);
   Fail(command);
 }
 
 absl::StatusOr<std::vector<JUnitTest>> OperatorCommands::TestsOf(
     const Command& command) const {
   std::vector<JUnitTest> all;
-  if (command.reports.empty()) return all;
+  if (command.junit_directory.empty()) return all;
   for (const auto& [name, xml] :
-       guests_.ReadDirectory(command.node, command.reports)) {
+       guests_.ReadDirectory(command.node, command.junit_directory)) {
     if (!name.ends_with(".xml")) continue;
     if (xml.empty()) {
       return absl::InvalidArgumentError(
@@ -226,13 +228,16 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit,
   });
   if (found == commands_.end()) return;
   const CommandSpec& spec = *found->spec;
-  run_.Log(found->node, absl::StrCat(kHarnessLinePrefix, "\"", spec.name,
-                                     "\" ends with exit code ", exit.code));
+  black_box_.Log(found->node,
+                 absl::StrCat(kHarnessLinePrefix, "\"", spec.name,
+                              "\" ends with exit code ", exit.code));
   // A fault has just taken the reports away, and the command runs again.
-  if (!found->reports.empty() && found->state != State::kRunning) return;
+  if (!found->junit_directory.empty() && found->state != State::kRunning)
+    return;
   // Set-up commands are not written to expect faults, not even on other nodes.
-  const bool disturbed = spec.at.phase == CommandTime::Phase::kStart &&
-                         found->fault_changes != testbed_.driver->changes();
+  const bool disturbed =
+      spec.at.phase == CommandTime::Phase::kStart &&
+      found->fault_changes != testbed_.driver->change_count();
   if (exit.code != 0 && (in_shutdown || disturbed)) return Interrupt(&*found);
   const absl::StatusOr<std::vector<JUnitTest>> tests = TestsOf(*found);
   const std::vector<JUnitTest> reported =
@@ -256,13 +261,14 @@ void OperatorCommands::OnExit(const guest::CommandExit& exit,
     if (spec.retry) return Schedule(&*found, kSecond);
   }
   for (const JUnitTest& test : reported) {
-    run_.assertions().Check(
+    black_box_.assertions().Check(
         {Rule::kAlways, test.passed, test.name, test.message}, found->node);
   }
   if (succeeded) return Succeed(&*found);
   if (passed) {  // otherwise a test explains the exit code
-    run_.assertions().Check(
-        {Rule::kAlways, false, SuccessOf(spec), found->result, FailureOf(spec)},
+    black_box_.assertions().Check(
+        {Rule::kAlways, false, SuccessInvariantName(spec), found->result,
+         FailureTitle(spec)},
         found->node);
   }
   Fail(&*found);
@@ -295,11 +301,11 @@ std::string OperatorCommands::FirstProblem(CommandTime::Phase phase) const {
   return "";
 }
 
-std::optional<Nanos> OperatorCommands::EndOfLoad() const {
+std::optional<Nanos> OperatorCommands::LoadCommandsEndTime() const {
   std::optional<Nanos> end;
   for (const Command& command : commands_) {
     if (command.spec->at.phase != CommandTime::Phase::kLoad) continue;
-    end = std::max(end.value_or(0), command.ended);
+    end = std::max(end.value_or(0), command.succeeded_at);
   }
   return end;
 }
@@ -312,8 +318,9 @@ std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()
     const bool done = command.state == State::kDone;
     if (IsRandom(spec)) {
       // A sweep fails if the command never works, as when it has a typo.
-      run_.assertions().Check(
-          {Rule::kSometimes, command.successes > 0, SuccessOf(spec)}, kNoNode);
+      black_box_.assertions().Check(
+          {Rule::kSometimes, command.successes > 0, SuccessInvariantName(spec)},
+          kNoNode);
       remarks.emplace_back(
           spec.name,
           absl::StrCat("succeeded in ", command.successes, " of ",
@@ -323,14 +330,15 @@ std::vector<std::pair<std::string, std::string>> OperatorCommands::Conclude()
                            : ""));
     } else if (command.state == State::kDue ||
                command.state == State::kRunning) {
-      run_.assertions().Check({Rule::kInTheEnd, false, SuccessOf(spec),
-                               command.result, TimeoutOf(spec)},
-                              kNoNode);
+      black_box_.assertions().Check(
+          {Rule::kInTheEnd, false, SuccessInvariantName(spec), command.result,
+           TimeoutTitle(spec)},
+          kNoNode);
     } else if (done && spec.at.phase == CommandTime::Phase::kEnd) {
-      run_.assertions().Check({Rule::kAlways, true, SuccessOf(spec)},
-                              command.node);
+      black_box_.assertions().Check(
+          {Rule::kAlways, true, SuccessInvariantName(spec)}, command.node);
     } else if (done && spec.at.phase == CommandTime::Phase::kLoad &&
-               command.copy == 1) {
+               command.copy_number == 1) {
       remarks.emplace_back(spec.name, command.result);
     }
   }

@@ -36,7 +36,7 @@ class OperatorCommands {
   // True while a command that was begun has neither succeeded nor failed.
   bool busy() const;
   // The sum of the timeouts of that phase's commands.
-  Nanos TimeoutsOf(CommandTime::Phase phase) const;
+  Nanos TotalTimeoutOf(CommandTime::Phase phase) const;
   // True if this is a running command of the phase kEnd.
   bool IsFinalCheck(guest::CommandId id) const;
   // Why the first command of that phase has not succeeded, with its last lines;
@@ -44,7 +44,7 @@ class OperatorCommands {
   std::string FirstProblem(CommandTime::Phase phase) const;
   // When the last command of the load succeeded; kNever if one has not. Nothing
   // if there is no such command.
-  std::optional<Nanos> EndOfLoad() const;
+  std::optional<Nanos> LoadCommandsEndTime() const;
 
   void OnLine(const guest::OutputLine& line);
   // `in_shutdown`: a fault has sent SIGTERM to the node's processes.
@@ -60,7 +60,7 @@ class OperatorCommands {
   struct Command {
     const CommandSpec* spec = nullptr;
     NodeId target{};  // kNoNode: the leader, or any node
-    std::uint32_t copy = 1;
+    std::uint32_t copy_number = 1;
     State state = State::kNew;
     NodeId node{};
     guest::CommandId id{};
@@ -68,8 +68,9 @@ class OperatorCommands {
     int successes = 0;
     std::uint64_t fault_changes = 0;  // at its last start
     bool interrupted = false;         // its last start, by a fault
-    Nanos ended = kNever;             // with success, since the load began
-    std::string reports{};  // the directory of its JUnit files, if it has one
+    Nanos succeeded_at = kNever;      // with success, since the load began
+    // The directory of its JUnit files, if it has one.
+    std::string junit_directory{};
     NodeOutput output{};
     std::string result{};  // of its last start: "exit code 1"
   };
@@ -88,7 +89,7 @@ class OperatorCommands {
 
   const Testbed& testbed_;
   const Scenario& scenario_;
-  BlackBox& run_;
+  BlackBox& black_box_;
   guest::Guests& guests_;
   DeferredCalls& deferred_;
   const std::function<bool(NodeId)> is_ready_;

@@ -43,24 +43,26 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
     return false;
   }
   if (was_stable) program.delay = 0;
-  program.exited = exit.command.id;
+  program.exited_command = exit.command.id;
   program.delay =
       std::clamp(2 * program.delay, kMinRestartDelay, kMaxRestartDelay);
-  run_.Log(node, absl::StrCat(kHarnessLinePrefix, "the program ", how,
-                              ", and restarts"));
+  black_box_.Log(node, absl::StrCat(kHarnessLinePrefix, "the program ", how,
+                                    ", and restarts"));
   guests_.KillCommand(node, exit.command.id);
-  deferred_.Call(program.delay, [this, node, &program, id = exit.command.id] {
-    if (program.exited != id || !IsWaiting(node, program)) return;
-    program.restarted_at = testbed_.world.now();
-    status_.Update(guests_.RestartMain(node));
-    on_restart_(node);
-  });
+  deferred_.Schedule(
+      program.delay, [this, node, &program, id = exit.command.id] {
+        if (program.exited_command != id || !IsWaiting(node, program)) return;
+        program.restarted_at = testbed_.world.now();
+        status_.Update(guests_.RestartMain(node));
+        on_restart_(node);
+      });
   return true;
 }
 
 // A fault may have killed the node, or restarted it, since the exit.
 bool ProgramRestarts::IsWaiting(NodeId node, const Program& program) const {
-  return guests_.Up(node) && guests_.MainCommand(node) == program.exited;
+  return guests_.IsUp(node) &&
+         guests_.MainCommand(node) == program.exited_command;
 }
 
 // A program may fail while it waits for another one, which is still starting or
@@ -69,13 +71,13 @@ bool ProgramRestarts::CountFailure(Program* program,
                                    Nanos last_shutdown) const {
   FaultDriver& faults = *testbed_.driver;
   if (!faults.started() || !faults.ActiveFaults().empty()) return false;
-  if (std::exchange(program->fault_changes, faults.changes()) !=
-      faults.changes()) {
+  if (std::exchange(program->fault_changes, faults.change_count()) !=
+      faults.change_count()) {
     program->failures_without_fault = 0;
   }
   Nanos quiet_since =
       std::max<Nanos>(last_shutdown - testbed_.result.load_began, 0);
-  for (const LedgerEntry& entry : faults.Audit().entries()) {
+  for (const LedgerEntry& entry : faults.UpdateLedger().entries()) {
     if (entry.fired)
       quiet_since = std::max({quiet_since, entry.fired_at, entry.ended_at});
   }
@@ -95,8 +97,8 @@ bool ProgramRestarts::AwaitStablePrograms() const {
   const auto is_settled = [this](const auto& entry) {
     const auto& [node, program] = entry;
     return program.failures_without_fault == 0 || program.in_crash_loop ||
-           program.fault_changes != testbed_.driver->changes() ||
-           !guests_.Up(node) ||
+           program.fault_changes != testbed_.driver->change_count() ||
+           !guests_.IsUp(node) ||
            (!IsWaiting(node, program) &&
             testbed_.world.now() >= program.restarted_at + kStableUptime);
   };

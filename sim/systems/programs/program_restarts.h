@@ -28,7 +28,7 @@ class ProgramRestarts {
                   DeferredCalls* deferred, absl::Status* status,
                   std::function<void(NodeId)> on_restart)
       : testbed_(*testbed),
-        run_(*run),
+        black_box_(*run),
         guests_(*guests),
         deferred_(*deferred),
         status_(*status),
@@ -52,7 +52,7 @@ class ProgramRestarts {
 
  private:
   struct Program {
-    guest::CommandId exited{};
+    guest::CommandId exited_command{};
     Nanos restarted_at = 0;
     Nanos delay = 0;
     std::string last_exit{};  // "exited with code 1 after printing: ..."
@@ -68,7 +68,7 @@ class ProgramRestarts {
   bool CountFailure(Program* program, Nanos last_shutdown) const;
 
   const Testbed& testbed_;
-  BlackBox& run_;
+  BlackBox& black_box_;
   guest::Guests& guests_;
   DeferredCalls& deferred_;
   absl::Status& status_;

@@ -42,7 +42,7 @@ constexpr char kStepLimitText[] = " within 60 simulated seconds";
 // A Compose file does not say which services are one-shot. So any container may
 // be, unless the scenario marks it as a server. Its image's HEALTHCHECK does
 // not, because a migration often shares its image with a server.
-bool MayComplete(const GuestSpec& group) {
+bool MayBeOneShot(const GuestSpec& group) {
   if (group.role) return group.role == NodeRole::kJob;
   return !group.image.empty() && group.restart != RestartPolicy::kAlways &&
          !HasReadyCondition(group);
@@ -53,7 +53,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   explicit ProgramsDeployment(Testbed* testbed)
       : GuestDeployment(testbed),
         StoreClients(testbed, &calls()),
-        spec_(Programs(testbed->scenario)),
+        spec_(ProgramsSpecOf(testbed->scenario)),
         workload_(testbed, &calls(), this, StorePlanOf(testbed->scenario)) {
     for (const NodeId node : Replicas()) {
       groups_[node] = &GuestOf(scenario(), node);
@@ -93,7 +93,7 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   bool HasFinished(NodeId node) const override {
     return finished_jobs_.contains(node);
   }
-  bool TakeMessage(const guest::OutputLine& line) override;
+  bool ConsumeProtocolLine(const guest::OutputLine& line) override;
   void OnLogLine(const guest::OutputLine& line) override;
   void OnExit(const guest::CommandExit& exit) override;
 
@@ -174,7 +174,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   // The port on which each node must listen again after the faults.
   std::map<NodeId, std::uint32_t> service_ports_;
   std::set<NodeId> listening_;  // on those ports, while no fault is active
-  std::uint64_t observed_changes_ = 0;  // FaultDriver::changes at that time
+  // FaultDriver::change_count at that time.
+  std::uint64_t observed_changes_ = 0;
   std::map<NodeId, std::size_t> stops_without_fault_;
   std::map<NodeId, std::uint64_t> stops_;  // the calls of StopServer
   Nanos last_shutdown_end_ = 0;
@@ -191,36 +192,37 @@ guest::GuestOptions ProgramsDeployment::OptionsForGuests() const {
   for (const GuestSpec& row : spec_.guests) show(row.folders);
   if (spec_.client) show(spec_.client->folders);
   options.host_directories.assign(folders.begin(), folders.end());
-  options.view = HostViewOf(scenario());
+  options.host_view = HostViewOf(scenario());
   options.files[guest::kPythonClientName] = guest::kPythonClientText;
   for (const FileSpec& file : spec_.files)
-    options.files[file.name] = WithOptions(scenario(), file.text);
+    options.files[file.name] = ExpandOptions(scenario(), file.text);
   return options;
 }
 
 void ProgramsDeployment::UseCachedSetup(const guest::GuestOptions& options,
                                         SetupCache* setups,
                                         guest::GuestNode* node) {
-  if (node->setup.empty() || !DiskPeers(node->runtime->id()).empty()) return;
+  if (node->setup.empty() || !ServersSharingDisk(node->runtime->id()).empty())
+    return;
   std::vector<std::vector<std::string>> host_names;
   for (const auto& [id, row] : groups_) {
     host_names.push_back(row->aliases);
     host_names.back().insert(host_names.back().begin(), NodeName(id));
   }
-  const FinishedSetup* const setup =
-      setups->Get({.node = node->runtime->id(),
-                   .host_names = std::move(host_names),
-                   .command = node->setup,
-                   .environment = node->environment,
-                   .host_directories = options.host_directories,
-                   .files = options.files,
-                   .view = options.view,
-                   .container = node->container,
-                   .wall_offset = wall_offset(),
-                   .audit = testbed().options.own.As<GuestRunOptions>().audit});
+  const FinishedSetup* const setup = setups->Get(
+      {.node = node->runtime->id(),
+       .host_names = std::move(host_names),
+       .command = node->setup,
+       .environment = node->environment,
+       .host_directories = options.host_directories,
+       .files = options.files,
+       .view = options.host_view,
+       .container = node->container,
+       .wall_offset = wall_offset(),
+       .audit = testbed().options.system_options.As<GuestRunOptions>().audit});
   if (setup == nullptr) return;
   node->disk->Restore(setup->disk);
-  node->is_set_up = true;
+  node->setup_is_done = true;
   setup_audits_.push_back(setup->audit);
 }
 
@@ -411,7 +413,7 @@ absl::Status ProgramsDeployment::Boot() {
   if (problem.empty()) {
     commands_->Begin(Phase::kStart);
     AwaitStep([this] { return !commands_->busy(); },
-              commands_->TimeoutsOf(Phase::kStart));
+              commands_->TotalTimeoutOf(Phase::kStart));
     problem = commands_->FirstProblem(Phase::kStart);
   }
   if (problem.empty()) problem = AwaitFirstWrite();
@@ -426,7 +428,7 @@ absl::Status ProgramsDeployment::Boot() {
                      "\n  Last output:", output(exit->node).Tail(),
                      guests().ExplainFailedStart(exit->node, advice));
   }
-  if (!problem.empty() && !loop().over()) {
+  if (!problem.empty() && !loop().has_ended_early()) {
     if (!date_advice_.empty()) problem += guest::kAdvicePrefix + date_advice_;
     return absl::FailedPreconditionError(problem);
   }
@@ -454,7 +456,8 @@ void ProgramsDeployment::OnLoadBegins() {
 // Some systems restart a server on purpose, so this is only a remark.
 void ProgramsDeployment::Observe() {
   FaultDriver& faults = *testbed().driver;
-  if (std::exchange(observed_changes_, faults.changes()) != faults.changes())
+  if (std::exchange(observed_changes_, faults.change_count()) !=
+      faults.change_count())
     listening_.clear();
   if (!faults.ActiveFaults().empty()) return listening_.clear();
   for (const auto& [node, port] : service_ports_) {
@@ -552,7 +555,7 @@ NodeCrashReport ProgramsDeployment::StopServer(Machine* host, CrashType death,
 
 void ProgramsDeployment::Terminate(NodeId node) {
   GuestDeployment::Terminate(node);
-  deferred_.Call(
+  deferred_.Schedule(
       group(node).stop_grace_period, [this, node, stops = stops_[node]] {
         if (!Up(node) || stops_[node] != stops) return;
         Log(node,
@@ -574,7 +577,7 @@ std::string ProgramsDeployment::Recreate(NodeId node, bool keep_root) {
   return parts;
 }
 
-bool ProgramsDeployment::TakeMessage(const guest::OutputLine& line) {
+bool ProgramsDeployment::ConsumeProtocolLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   return IsClient(node) ? client_programs_[node]->TakeResponse(line)
                         : health_->TakeLine(line);
@@ -674,7 +677,7 @@ void ProgramsDeployment::OnExit(const guest::CommandExit& exit) {
 void ProgramsDeployment::NoteUndeclaredJob(const guest::CommandExit& exit) {
   std::string note =
       NodeName(exit.command.node) + " exited with code 0, and counts as a job";
-  if (testbed().driver->changes() > 0) {
+  if (testbed().driver->change_count() > 0) {
     RecordExit(exit);
     note += " only if it also does so without faults";
   }
@@ -688,7 +691,7 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
       !IsUnexpectedExit(exit)) {
     return false;
   }
-  if (MayComplete(group(node)) && exit.code == 0) {
+  if (MayBeOneShot(group(node)) && exit.code == 0) {
     finished_jobs_.insert(node);
     health_->Remove(node);
     if (!group(node).role) NoteUndeclaredJob(exit);
@@ -699,10 +702,11 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   // fault that has caused this makes one when it ends.
   if ((DiskOwner(node).disk().read_only() &&
        testbed().driver->ActiveFaults().empty()) ||
-      !restarts_->OnExit(exit, output(node).ExitMessage(world().now()),
-                         IsAnyNodeShuttingDown()
-                             ? world().now()
-                             : std::max(last_shutdown_end_, LastNodeLoss()))) {
+      !restarts_->OnExit(
+          exit, output(node).ExitMessage(world().now()),
+          IsAnyNodeShuttingDown()
+              ? world().now()
+              : std::max(last_shutdown_end_, LastNodeLossTime()))) {
     return false;
   }
   printed_ready_text_.erase(node);
@@ -715,7 +719,7 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
 // ---- the end ----
 
 void ProgramsDeployment::AwaitCommands(Phase phase) {
-  loop().RunFor(kStepLimit + commands_->TimeoutsOf(phase),
+  loop().RunFor(kStepLimit + commands_->TotalTimeoutOf(phase),
                 [this] { return !commands_->busy(); });
 }
 
@@ -728,7 +732,7 @@ void ProgramsDeployment::AwaitConvergence() {
 // A node may have become ready after the faults, and sick again since.
 void ProgramsDeployment::RecheckNodes() {
   LivenessFacts& facts = testbed().result.liveness;
-  if (!facts.unready.empty()) return;
+  if (!facts.unready_nodes.empty()) return;
   const auto is_ready = [this](NodeId node) {
     return WhyNotReady(node).value_or("").empty();
   };
@@ -745,9 +749,9 @@ void ProgramsDeployment::RecheckNodes() {
     check_time = std::max(check_time, health.timeout);
   loop().RunFor(scenario().run.settle + check_time, all_ready);
   for (const NodeId node : Replicas()) {
-    if (loop().over() || is_ready(node)) continue;
-    facts.unready.push_back(
-        {node, *WhyNotReady(node), world().scenario_now() - facts.healed});
+    if (loop().has_ended_early() || is_ready(node)) continue;
+    facts.unready_nodes.push_back(
+        {node, *WhyNotReady(node), world().scenario_now() - facts.healed_at});
   }
 }
 
@@ -793,7 +797,8 @@ void ProgramsDeployment::NoteSparedNodes() {
 }
 
 absl::Status ProgramsDeployment::Report() {
-  if (!loop().over() && testbed().result.liveness.start_failure.empty()) {
+  if (!loop().has_ended_early() &&
+      testbed().result.liveness.start_failure.empty()) {
     for (auto& remark : commands_->Conclude()) {
       guest_result().remarks.push_back(std::move(remark));
     }
@@ -803,7 +808,7 @@ absl::Status ProgramsDeployment::Report() {
     guest_result().remarks.emplace_back("date", date_advice_);
   NoteSparedNodes();
   std::vector<std::string>& caveats = testbed().result.caveats;
-  if (const std::optional<Nanos> end = commands_->EndOfLoad();
+  if (const std::optional<Nanos> end = commands_->LoadCommandsEndTime();
       Clients().empty() && end && *end < scenario().run.length / 2) {
     guest_result().remarks.emplace_back(
         "short load",

@@ -20,36 +20,38 @@ using swarm::Draw;
 
 // The probes go through all values of each option. Each pass but the first
 // begins at a random value, so that they also combine the options differently.
-std::size_t ValueOfProbe(std::uint64_t seed, std::size_t option,
-                         std::size_t values) {
+std::size_t OptionValueOfProbe(std::uint64_t seed, std::size_t option,
+                               std::size_t values) {
   const std::uint64_t pass = (seed - 1) / values;
   Draw draw(pass, SwarmGroup::kOptions, 2 + option);
   const std::uint64_t first =
-      pass == 0 ? 0 : draw.Count(0, std::uint32_t(values - 1));
+      pass == 0 ? 0 : draw.CountBetween(0, std::uint32_t(values - 1));
   return (first + seed - 1) % values;
 }
 
 void DrawOptions(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kOptions);
-  std::vector<OptionSpec>& options = s->own.As<ProgramsSpec>().options;
+  std::vector<OptionSpec>& options = s->system_data.As<ProgramsSpec>().options;
   for (std::size_t i = 0; i < options.size(); ++i) {
     OptionSpec& option = options[i];
     const std::size_t count = option.values.size();
-    const std::size_t drawn = swarm::IsProbe(seed)
-                                  ? ValueOfProbe(seed, i, count)
-                                  : draw.Count(0, std::uint32_t(count - 1));
+    const std::size_t drawn =
+        swarm::IsProbeSeed(seed)
+            ? OptionValueOfProbe(seed, i, count)
+            : draw.CountBetween(0, std::uint32_t(count - 1));
     if (!option.value) option.value = option.values[drawn];
   }
 }
 
 // A gap is at most twice `every`, so each command then begins in the first two
 // thirds of the load.
-void MakeCommandsRun(Scenario* s) {
-  std::vector<CommandSpec>& commands = s->own.As<ProgramsSpec>().commands;
+void LimitCommandIntervals(Scenario* s) {
+  std::vector<CommandSpec>& commands =
+      s->system_data.As<ProgramsSpec>().commands;
   const Nanos longest = std::max(s->run.length / 3, kMillisecond);
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (commands[i].at.phase == CommandTime::Phase::kRandom &&
-        !s->source.IsSetting(absl::StrCat("commands.", i, ".every"))) {
+        !s->source.IsSetOnCommandLine(absl::StrCat("commands.", i, ".every"))) {
       commands[i].every = std::min(commands[i].every, longest);
     }
   }
@@ -61,11 +63,13 @@ void MakeCommandsRun(Scenario* s) {
 void DisableSomeCommands(std::uint64_t seed, Scenario* s) {
   if (s->workload.clients == 0) return;
   Draw draw(seed, SwarmGroup::kOptions, 1);
-  std::vector<CommandSpec>& commands = s->own.As<ProgramsSpec>().commands;
+  std::vector<CommandSpec>& commands =
+      s->system_data.As<ProgramsSpec>().commands;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     if (commands[i].at.phase == CommandTime::Phase::kRandom &&
-        draw.Percent(20) &&
-        !s->source.IsSetting(absl::StrCat("commands.", i, ".copies"))) {
+        draw.PercentChance(20) &&
+        !s->source.IsSetOnCommandLine(
+            absl::StrCat("commands.", i, ".copies"))) {
       commands[i].copies = 0;
     }
   }
@@ -99,14 +103,14 @@ std::vector<const GuestSpec*> GroupsHitTogether(const Scenario& s,
                                                 const GuestSpec& row,
                                                 FaultKind kind) {
   std::vector<const GuestSpec*> hit = {&row};
-  const FaultClass breaks = InfoOf(kind).breaks;
+  const FaultClass breaks = InfoOf(kind).fault_class;
   const bool hits_disk =
-      breaks == FaultClass::kPowerLoss || breaks == FaultClass::kDamage ||
+      breaks == FaultClass::kPowerLoss || breaks == FaultClass::kDiskDamage ||
       kind == FaultKind::kIoHang || kind == FaultKind::kSlowDisk;
   for (std::size_t i = 0; hits_disk && i < hit.size(); ++i) {
     const StringSet own = VolumeSources(s, *hit[i]);
     if (own.empty()) continue;
-    for (const GuestSpec& other : Programs(s).guests) {
+    for (const GuestSpec& other : ProgramsSpecOf(s).guests) {
       if (!absl::c_linear_search(hit, &other) &&
           Overlap(own, VolumeSources(s, other)))
         hit.push_back(&other);
@@ -121,7 +125,7 @@ bool IsExemptFrom(const Scenario& s, const GuestSpec& row, FaultKind kind) {
            absl::c_linear_search(one->spare_from, InfoOf(kind).name);
   };
   return (RoleOf(row) != NodeRole::kServer &&
-          InfoOf(kind).breaks != FaultClass::kPartition) ||
+          InfoOf(kind).fault_class != FaultClass::kPartition) ||
          absl::c_any_of(GroupsHitTogether(s, row, kind), excludes);
 }
 
@@ -133,7 +137,7 @@ bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
   }
   std::vector<Target> allowed;
   bool any_leader = true;
-  for (const GuestSpec& row : Programs(s).guests) {
+  for (const GuestSpec& row : ProgramsSpecOf(s).guests) {
     const bool spared = IsExemptFrom(s, row, fault->kind);
     any_leader &= !spared || row.leader_says.empty();
     for (const std::string& name : row.nodes) {
@@ -143,7 +147,7 @@ bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
   if (allowed.size() == s.cluster.nodes) return true;
   if (allowed.empty()) return false;
   const Target drawn =
-      allowed[draw->Count(0, std::uint32_t(allowed.size() - 1))];
+      allowed[draw->CountBetween(0, std::uint32_t(allowed.size() - 1))];
   if (fault->nodes == std::vector{Target::Of(Role::kAll)})
     fault->nodes = allowed;
   FaultTrigger& trigger = fault->trigger;
@@ -154,7 +158,7 @@ bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
     } else if (target.role == Role::kLeader ||
                target.role == Role::kOldLeader) {
       safe &= any_leader;
-    } else if (target.role == Role::kSame) {
+    } else if (target.role == Role::kTriggerNode) {
       // Otherwise "same" is the node of the earlier fault.
       if (WaitsForFault(trigger)) return;
       if (!trigger.node) trigger.node = drawn;
@@ -171,7 +175,7 @@ bool AvoidSparedNodes(Draw* draw, const Scenario& s, FaultSpec* fault) {
 void ReplaceDrivers(std::uint64_t seed, Scenario* s) {
   std::vector<NodeId> servers;
   std::vector<NodeId> drivers;
-  for (const GuestSpec& row : Programs(*s).guests) {
+  for (const GuestSpec& row : ProgramsSpecOf(*s).guests) {
     for (const std::string& name : row.nodes) {
       (RoleOf(row) == NodeRole::kServer ? servers : drivers)
           .push_back(NodeNamed(*s, name));
@@ -180,7 +184,7 @@ void ReplaceDrivers(std::uint64_t seed, Scenario* s) {
   if (drivers.empty() || servers.empty()) return;
   Draw draw(seed, SwarmGroup::kPatterns, 2);
   const NodeId server =
-      servers[draw.Count(0, std::uint32_t(servers.size() - 1))];
+      servers[draw.CountBetween(0, std::uint32_t(servers.size() - 1))];
   const auto replace = [&](Target& target) {
     if (target.kind == Target::Kind::kNode &&
         absl::c_linear_search(drivers, target.node)) {
@@ -190,7 +194,7 @@ void ReplaceDrivers(std::uint64_t seed, Scenario* s) {
   std::vector<FaultSpec> plan = PlanFaults(*s, seed);
   for (FaultSpec& fault : plan) {
     if (fault.trigger.node) replace(*fault.trigger.node);
-    if (InfoOf(fault.kind).breaks == FaultClass::kPartition) continue;
+    if (InfoOf(fault.kind).fault_class == FaultClass::kPartition) continue;
     for (Target target : std::exchange(fault.nodes, {})) {
       replace(target);
       if (!absl::c_linear_search(fault.nodes, target))
@@ -204,7 +208,7 @@ void SpareNodes(std::uint64_t seed, Scenario* s) {
   const auto spares = [](const GuestSpec& row) {
     return !row.spare_from.empty();
   };
-  if (absl::c_none_of(Programs(*s).guests, spares)) return;
+  if (absl::c_none_of(ProgramsSpecOf(*s).guests, spares)) return;
   Draw draw(seed, SwarmGroup::kPatterns, 1);
   std::vector<FaultSpec> kept;
   for (FaultSpec& fault : PlanFaults(*s, seed)) {
@@ -214,17 +218,17 @@ void SpareNodes(std::uint64_t seed, Scenario* s) {
       kept.push_back(std::move(fault));
     }
   }
-  swarm::DropDependents(&kept);
+  swarm::DropOrphanedFaults(&kept);
   s->faults = {.timeline = std::move(kept), .random = {}};
 }
 
 // The nodes of the groups that `fits`, unless the user has excluded one of
 // `kinds`, for them or for all.
-std::vector<NodeId> NodesFor(const Scenario& s,
-                             std::initializer_list<FaultKind> kinds,
-                             bool (*fits)(const GuestSpec&)) {
+std::vector<NodeId> EligibleNodes(const Scenario& s,
+                                  std::initializer_list<FaultKind> kinds,
+                                  bool (*fits)(const GuestSpec&)) {
   std::vector<NodeId> nodes;
-  for (const GuestSpec& row : Programs(s).guests) {
+  for (const GuestSpec& row : ProgramsSpecOf(s).guests) {
     const auto is_excluded = [&](FaultKind kind) {
       return IsExemptFrom(s, row, kind) ||
              (s.fuzz && absl::c_linear_search(s.fuzz->exclude, kind));
@@ -246,17 +250,17 @@ std::span<FaultSpec> ReplaceNodeCrashes(FaultKind kind, Slice id,
   s->faults = {.timeline = PlanFaults(*s, seed), .random = {}};
   std::vector<FaultSpec>& timeline = s->faults.timeline;
   std::erase_if(timeline, [](const FaultSpec& fault) {
-    return InfoOf(fault.kind).causes >= NodeState::kCrashed;
+    return InfoOf(fault.kind).resulting_state >= NodeState::kCrashed;
   });
-  swarm::DropDependents(&timeline);
-  const std::uint32_t count = draw->Count(1, 3);
+  swarm::DropOrphanedFaults(&timeline);
+  const std::uint32_t count = draw->CountBetween(1, 3);
   for (std::uint32_t left = count; left > 0; --left) {
     FaultSpec& fault = timeline.emplace_back();
     fault.id = absl::StrCat(id, "-", left);
     fault.kind = kind;
     fault.trigger.at = draw->Between(0, s->run.length - 1);
-    fault.nodes = {
-        Target::Node(nodes[draw->Count(0, std::uint32_t(nodes.size() - 1))])};
+    fault.nodes = {Target::Node(
+        nodes[draw->CountBetween(0, std::uint32_t(nodes.size() - 1))])};
   }
   return std::span(timeline).last(count);
 }
@@ -264,11 +268,11 @@ std::span<FaultSpec> ReplaceNodeCrashes(FaultKind kind, Slice id,
 // Only a server with a restart policy can survive the death of any process.
 // Returns false if this seed has no such fault.
 bool AddProcessKills(std::uint64_t seed, Scenario* s) {
-  const std::vector<NodeId> nodes = NodesFor(
+  const std::vector<NodeId> nodes = EligibleNodes(
       *s, {FaultKind::kKillProcess, FaultKind::kCrash},
       [](const GuestSpec& row) { return row.restart != RestartPolicy::kNo; });
   Draw draw(seed, SwarmGroup::kProcessFaults, 7);
-  if (nodes.empty() || !draw.Percent(20)) return false;
+  if (nodes.empty() || !draw.PercentChance(20)) return false;
   ReplaceNodeCrashes(FaultKind::kKillProcess, "kill-one", nodes, seed, &draw,
                      s);
   return true;
@@ -276,7 +280,7 @@ bool AddProcessKills(std::uint64_t seed, Scenario* s) {
 
 // A named or anonymous volume says where a container keeps its data. Without
 // one, its root may be that place. A command may leave files there too.
-bool MayNeedItsRoot(const Scenario& s, NodeId node) {
+bool MayStoreDataInRoot(const Scenario& s, NodeId node) {
   const auto is_for_data = [](const std::string& text) {
     const VolumeSpec volume = *ParseVolume(text);
     return !volume.is_host_path() && !volume.read_only;
@@ -287,21 +291,21 @@ bool MayNeedItsRoot(const Scenario& s, NodeId node) {
            (named == node || named == kNoNode);
   };
   return absl::c_none_of(GuestOf(s, node).volumes, is_for_data) ||
-         absl::c_any_of(Programs(s).commands, runs_there_early);
+         absl::c_any_of(ProgramsSpecOf(s).commands, runs_there_early);
 }
 
 // 25 % of the seeds that the kills have left are about as many as they have.
 void AddRecreations(std::uint64_t seed, Scenario* s) {
-  const std::vector<NodeId> nodes = NodesFor(
+  const std::vector<NodeId> nodes = EligibleNodes(
       *s, {FaultKind::kRecreate, FaultKind::kShutdown, FaultKind::kCrash},
       [](const GuestSpec& row) { return !row.image.empty(); });
   Draw draw(seed, SwarmGroup::kProcessFaults, 8);
-  if (nodes.empty() || !draw.Percent(25)) return;
+  if (nodes.empty() || !draw.PercentChance(25)) return;
   for (FaultSpec& fault : ReplaceNodeCrashes(FaultKind::kRecreate, "recreate",
                                              nodes, seed, &draw, s)) {
     const Nanos length = draw.Between(1, 20) * 100 * kMillisecond;
     fault.duration = NanosRange{length, length};
-    fault.keep_root = MayNeedItsRoot(*s, fault.nodes.front().node);
+    fault.keep_root = MayStoreDataInRoot(*s, fault.nodes.front().node);
   }
 }
 
@@ -311,9 +315,9 @@ std::vector<ServiceNodes> ServicesOfGroups(const Scenario& s) {
   const auto is_server = [](const GuestSpec& row) {
     return RoleOf(row) == NodeRole::kServer;
   };
-  const bool has_servers = absl::c_any_of(Programs(s).guests, is_server);
+  const bool has_servers = absl::c_any_of(ProgramsSpecOf(s).guests, is_server);
   std::vector<ServiceNodes> services;
-  for (const GuestSpec& row : Programs(s).guests) {
+  for (const GuestSpec& row : ProgramsSpecOf(s).guests) {
     if (row.nodes.empty() || absl::c_linear_search(row.spare_from, "*") ||
         (has_servers && !is_server(row))) {
       continue;
@@ -329,8 +333,8 @@ std::vector<ServiceNodes> ServicesOfGroups(const Scenario& s) {
 
 void FinishProgramsSwarm(std::uint64_t seed, bool faults_drawn, Scenario* s) {
   // The probes must reach the code of every command, and of recovery.
-  const bool is_probe = swarm::IsProbe(seed);
-  MakeCommandsRun(s);
+  const bool is_probe = swarm::IsProbeSeed(seed);
+  LimitCommandIntervals(s);
   if (!is_probe) DisableSomeCommands(seed, s);
   if (faults_drawn) {
     ReplaceDrivers(seed, s);
@@ -338,7 +342,7 @@ void FinishProgramsSwarm(std::uint64_t seed, bool faults_drawn, Scenario* s) {
     if (!is_probe && !AddProcessKills(seed, s)) AddRecreations(seed, s);
   }
   if (absl::c_any_of(s->faults.timeline, swarm::MayHitFirstStart))
-    s->own.As<ProgramsSpec>().sync_before_load = false;
+    s->system_data.As<ProgramsSpec>().sync_before_load = false;
   DrawOptions(seed, s);
 }
 

@@ -25,7 +25,7 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
     BlackBoxSystem::SetDefaults(document, scenario);
     scenario->cluster.nodes =
         std::max(std::uint32_t{1}, std::uint32_t(HostNames(*scenario).size()));
-    if (!Programs(*scenario).client &&
+    if (!ProgramsSpecOf(*scenario).client &&
         !IsWritten(document, "workload.clients")) {
       scenario->workload.clients = 0;
     }
@@ -46,8 +46,8 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
     return numbered ? std::vector<std::string>() : names;
   }
 
-  std::vector<CrossCheck> Checks() const override {
-    std::vector<CrossCheck> checks = BlackBoxSystem::Checks();
+  std::vector<CrossCheck> SystemChecks() const override {
+    std::vector<CrossCheck> checks = BlackBoxSystem::SystemChecks();
     for (const CrossCheck& check : ProgramsChecks()) checks.push_back(check);
     return checks;
   }
@@ -57,8 +57,8 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
     return DeployPrograms(testbed, &setups_, &images_);
   }
 
-  SystemDescription WordsFor(const Scenario& scenario) const override {
-    const ProgramsSpec& spec = Programs(scenario);
+  SystemDescription DescriptionOf(const Scenario& scenario) const override {
+    const ProgramsSpec& spec = ProgramsSpecOf(scenario);
     std::string summary = "unmodified programs";
     if (!spec.variant.empty())
       absl::StrAppend(&summary, ", variant ", spec.variant);
@@ -76,7 +76,7 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
   std::vector<SettingsChange> OtherOptionValues(
       const Scenario& scenario) const override {
     std::vector<SettingsChange> others;
-    for (const OptionSpec& option : Programs(scenario).options) {
+    for (const OptionSpec& option : ProgramsSpecOf(scenario).options) {
       for (const std::string& value : option.values) {
         if (value == option.value.value_or(option.values.front())) continue;
         others.push_back(
@@ -94,17 +94,19 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
 
   NemesisFacts NemesisFactsOf(const Scenario& scenario) const override {
     NemesisFacts facts = GuestSystem::NemesisFactsOf(scenario);
-    facts.has_leader = facts.leader_changes = KnowsLeader(scenario);
-    facts.has_connections = facts.has_shared_load = true;
+    facts.has_leader = facts.has_failover = KnowsLeader(scenario);
+    facts.has_connections = facts.follows_workload_mix = true;
     facts.handles_io_errors = true;  // a program may exit after one
-    const std::optional<GuestClientSpec>& client = Programs(scenario).client;
+    const std::optional<GuestClientSpec>& client =
+        ProgramsSpecOf(scenario).client;
     // A command client is a process, which a built-in one is not.
     const bool built_in = client && client->protocol != "command";
     if (built_in) {
       facts.max_value_size = 64 << 10;
       facts.max_clients = 24;
     }
-    if (CanPinClients(scenario)) facts.max_pinned_per_node = built_in ? 16 : 1;
+    if (CanPinClients(scenario))
+      facts.max_pinned_clients_per_node = built_in ? 16 : 1;
     return facts;
   }
 
@@ -125,7 +127,7 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
   void RecordHostInfo(const RunResult& result,
                       Scenario* capsule) const override {
     GuestSystem::RecordHostInfo(result, capsule);
-    for (GuestSpec& group : capsule->own.As<ProgramsSpec>().guests) {
+    for (GuestSpec& group : capsule->system_data.As<ProgramsSpec>().guests) {
       if (group.image.empty()) continue;
       const auto image = images_.Get(*capsule, group);
       if (image.ok()) group.image_digest = (*image)->digest;
@@ -134,18 +136,18 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
 
   void RemoveHostInfo(Scenario* capsule) const override {
     GuestSystem::RemoveHostInfo(capsule);
-    if (Programs(*capsule).bundle)
+    if (ProgramsSpecOf(*capsule).bundle)
       return;  // it finds its images by their digests
-    for (GuestSpec& group : capsule->own.As<ProgramsSpec>().guests)
+    for (GuestSpec& group : capsule->system_data.As<ProgramsSpec>().guests)
       group.image_digest.clear();
   }
 
   std::vector<std::string> HostChanges(const Scenario& capsule) const override {
     std::vector<std::string> changes = GuestSystem::HostChanges(capsule);
-    for (const GuestSpec& group : Programs(capsule).guests) {
+    for (const GuestSpec& group : ProgramsSpecOf(capsule).guests) {
       if (group.image.empty() || group.image_digest.empty()) continue;
-      const auto image =
-          images_.Get(capsule, group);  // the run reports an error
+      // The run reports an error.
+      const auto image = images_.Get(capsule, group);
       if (!image.ok() || (*image)->digest == group.image_digest) continue;
       changes.push_back(
           absl::StrCat("the image ", group.image, " is ", (*image)->digest,

@@ -35,7 +35,7 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
   std::vector<guest::GuestNode> nodes;
   for (const NodeId id : links.servers) {
     Machine& machine = *machines.emplace_back(std::make_unique<Machine>(
-        MachineParts{&world, &network}, id, DiskOptions{}));
+        MachineContext{&world, &network}, id, DiskOptions{}));
     machine.runtime().SetWallOffset(inputs.wall_offset + kClockOffset);
     nodes.push_back({.runtime = &machine.runtime(),
                      .disk = &machine.disk(),
@@ -49,14 +49,14 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
   std::optional<int> exit_code;
   bool has_findings = false;
   guest::GuestOptions options{.host_directories = inputs.host_directories,
-                              .view = inputs.view,
+                              .host_view = inputs.view,
                               .files = inputs.files,
                               .audit = inputs.audit};
   options.on_exit = [&](const auto& exit) { exit_code = exit.code; };
   options.on_crash = [&](const auto&) { has_findings = true; };
   options.on_line = [&](const auto& line) {
     has_findings |=
-        FindAssertion(line.text) || BeginsSanitizerReport(line.text);
+        FindAssertion(line.text) || ParseSanitizerHeadline(line.text);
   };
   options.on_write = [&](const auto& write) {
     has_findings |= HasSanitizerReport(write.bytes);
@@ -70,8 +70,8 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
          world.RunOne()) {
   }
   if (exit_code != 0 || uses_network() || has_findings ||
-      !(*guests)->unsupported().empty() ||
-      (*guests)->stats().calls < kMinSyscalls) {
+      !(*guests)->unsupported_features().empty() ||
+      (*guests)->stats().syscalls < kMinSyscalls) {
     return std::nullopt;
   }
   FinishedSetup setup{machines[inputs.node.value() - 1]->disk().VisibleImage(),
@@ -86,10 +86,10 @@ std::optional<FinishedSetup> RunSetup(const SetupInputs& inputs) {
 
 const FinishedSetup* SetupCache::Get(const SetupInputs& inputs) {
   auto found = std::ranges::find(
-      known_, inputs, [](const auto& one) -> auto& { return one.first; });
-  if (found == known_.end()) {
-    if (known_.size() == kMaxEntries) known_.erase(known_.begin());
-    found = known_.emplace(known_.end(), inputs, RunSetup(inputs));
+      entries_, inputs, [](const auto& one) -> auto& { return one.first; });
+  if (found == entries_.end()) {
+    if (entries_.size() == kMaxEntries) entries_.erase(entries_.begin());
+    found = entries_.emplace(entries_.end(), inputs, RunSetup(inputs));
   }
   return found->second ? &*found->second : nullptr;
 }

@@ -45,7 +45,7 @@ class SetupCache {
   const FinishedSetup* Get(const SetupInputs& inputs);
 
  private:
-  std::vector<std::pair<SetupInputs, std::optional<FinishedSetup>>> known_;
+  std::vector<std::pair<SetupInputs, std::optional<FinishedSetup>>> entries_;
 };
 
 }  // namespace wringer::sim

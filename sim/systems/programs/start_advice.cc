@@ -12,7 +12,7 @@ namespace wringer::sim {
 
 std::string AdviceAboutPort(guest::Guests& guests, NodeId node,
                             std::uint32_t port, Slice key) {
-  const guest::NetworkStack* const stack = guests.Stack(node);
+  const guest::NetworkStack* const stack = guests.NetworkStackOf(node);
   if (stack == nullptr) return "";
   std::vector<std::string> on_loopback;
   std::vector<std::string> on_other_ports;

@@ -7,7 +7,7 @@ namespace wringer::sim {
 namespace {
 
 // `whole` without its elements [from, from + count).
-Subset Without(const Subset& whole, std::size_t from, std::size_t count) {
+Subset WithoutRange(const Subset& whole, std::size_t from, std::size_t count) {
   Subset rest;
   rest.reserve(whole.size());
   for (std::size_t i = 0; i < whole.size(); ++i) {
@@ -18,18 +18,18 @@ Subset Without(const Subset& whole, std::size_t from, std::size_t count) {
 
 // The number of proposals created at a time. Limits memory, because each
 // proposal is as long as the list.
-constexpr std::size_t kBatch = 32;
+constexpr std::size_t kProposalsPerBatch = 32;
 
 // Returns the next proposals. The first lacks the chunk that ends at `end`, the
 // second lacks the chunk before it, and so on. Late chunks come first, because
 // events after the failure are the easiest to remove.
-std::vector<Subset> Proposals(const Subset& whole, std::size_t chunk,
-                              std::size_t end) {
+std::vector<Subset> NextProposals(const Subset& whole, std::size_t chunk,
+                                  std::size_t end) {
   std::vector<Subset> proposals;
   std::size_t place = end;
-  while (place > 0 && proposals.size() < kBatch) {
+  while (place > 0 && proposals.size() < kProposalsPerBatch) {
     const std::size_t from = place > chunk ? place - chunk : 0;
-    proposals.push_back(Without(whole, from, place - from));
+    proposals.push_back(WithoutRange(whole, from, place - from));
     place = from;
   }
   return proposals;
@@ -43,7 +43,7 @@ bool RemoveUnneededChunks(std::size_t chunk,
   bool changed = false;
   std::size_t end = whole->size();
   while (end > 0) {
-    const std::vector<Subset> proposals = Proposals(*whole, chunk, end);
+    const std::vector<Subset> proposals = NextProposals(*whole, chunk, end);
     const std::optional<std::size_t> hit = find_first_failing(proposals);
     const std::size_t passed = hit.value_or(proposals.size()) * chunk;
     end -= std::min(passed, end);

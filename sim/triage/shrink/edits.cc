@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::uint64_t kShortestValue = 8;
 
-bool Timed(const FaultSpec& fault) {
+bool HasFixedTime(const FaultSpec& fault) {
   return fault.trigger.kind == FaultTrigger::Kind::kAt;
 }
 
@@ -101,18 +101,19 @@ std::vector<Nanos> ScheduledTimesOf(const Scenario& scenario) {
   std::set<Nanos> moments;
   for (const ScriptedOp& op : scenario.workload.script) moments.insert(op.at);
   for (const FaultSpec& fault : scenario.faults.timeline) {
-    if (Timed(fault)) moments.insert(fault.trigger.at);
+    if (HasFixedTime(fault)) moments.insert(fault.trigger.at);
   }
   return {moments.begin(), moments.end()};
 }
 
-Scenario WithShift(const Scenario& scenario, Nanos from, Nanos by) {
+Scenario WithTimesShiftedEarlier(const Scenario& scenario, Nanos from,
+                                 Nanos by) {
   Scenario next = scenario;
   for (ScriptedOp& op : next.workload.script) {
     if (op.at >= from) op.at -= by;
   }
   for (FaultSpec& fault : next.faults.timeline) {
-    if (Timed(fault) && fault.trigger.at >= from) fault.trigger.at -= by;
+    if (HasFixedTime(fault) && fault.trigger.at >= from) fault.trigger.at -= by;
   }
   next.run.length = std::max<Nanos>(kMillisecond, next.run.length - by);
   return next;
@@ -124,7 +125,7 @@ Scenario WithTimeMoved(const Scenario& scenario, Nanos from, Nanos to) {
     if (op.at == from) op.at = to;
   }
   for (FaultSpec& fault : next.faults.timeline) {
-    if (Timed(fault) && fault.trigger.at == from) fault.trigger.at = to;
+    if (HasFixedTime(fault) && fault.trigger.at == from) fault.trigger.at = to;
   }
   return next;
 }
@@ -135,7 +136,7 @@ Nanos LastScheduledTime(const Scenario& scenario) {
     last = std::max(last, op.at);
   }
   for (const FaultSpec& fault : scenario.faults.timeline) {
-    if (!Timed(fault)) continue;
+    if (!HasFixedTime(fault)) continue;
     const Nanos length = fault.duration ? fault.duration->high : 0;
     last = std::max(last, fault.trigger.at + length);
   }

@@ -51,7 +51,8 @@ std::optional<Scenario> WithoutNode(const Scenario& scenario, NodeId node);
 std::vector<Nanos> ScheduledTimesOf(const Scenario& scenario);
 // Moves all operations and faults at time `from` or later earlier by `by`, and
 // shortens the run by the same amount.
-Scenario WithShift(const Scenario& scenario, Nanos from, Nanos by);
+Scenario WithTimesShiftedEarlier(const Scenario& scenario, Nanos from,
+                                 Nanos by);
 // Moves the operations and faults at time `from` to time `to`.
 Scenario WithTimeMoved(const Scenario& scenario, Nanos from, Nanos to);
 // The time of the last scripted operation, or of the last end of a fault with a

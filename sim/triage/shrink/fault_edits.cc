@@ -30,14 +30,14 @@ constexpr Edit kParameterEdits[] = {
     [](FaultSpec* f) { f->link.duplicate = 0; },
     [](FaultSpec* f) { f->link.reorder = 0; },
     [](FaultSpec* f) { f->link.bandwidth = 0; },
-    [](FaultSpec* f) { f->link.loss = f->link.loss > 0 ? kAlways : 0; },
+    [](FaultSpec* f) { f->link.loss = f->link.loss > 0 ? kAlwaysPpm : 0; },
     [](FaultSpec* f) {
-      f->link.duplicate = f->link.duplicate > 0 ? kAlways : 0;
+      f->link.duplicate = f->link.duplicate > 0 ? kAlwaysPpm : 0;
     },
     [](FaultSpec* f) { f->link.hold = false; },
     [](FaultSpec* f) { f->state = 0; },
     [](FaultSpec* f) { f->keep = 0; },
-    [](FaultSpec* f) { f->keep = kAlways; },
+    [](FaultSpec* f) { f->keep = kAlwaysPpm; },
     [](FaultSpec* f) { f->keep_root = f->kind == FaultKind::kRecreate; },
     [](FaultSpec* f) { f->by /= 2; },
     [](FaultSpec* f) { f->rate /= 2; },
@@ -140,7 +140,7 @@ std::vector<Target> UnionOf(std::vector<Target> a,
 }
 
 bool Mergeable(const FaultSpec& a, const FaultSpec& b) {
-  return a.kind == b.kind && !InfoOf(a.kind).instant &&
+  return a.kind == b.kind && !InfoOf(a.kind).is_instant &&
          a.trigger.kind == FaultTrigger::Kind::kAt &&
          b.trigger.kind == FaultTrigger::Kind::kAt && a.duration && b.duration;
 }
@@ -159,7 +159,7 @@ std::vector<Scenario> WeakerFaults(const Scenario& scenario,
   };
   // Try a milder kind first. For example, a wipe becomes a power loss that
   // keeps no unsynced bytes.
-  if (const auto milder = InfoOf(old.kind).milder) {
+  if (const auto milder = InfoOf(old.kind).milder_kind) {
     FaultSpec changed = old;
     changed.kind = *milder;
     changed.keep = milder == FaultKind::kPowerLoss ? 0 : FaultSpec{}.keep;

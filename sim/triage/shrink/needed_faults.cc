@@ -24,8 +24,8 @@ Suspects SuspectsOf(const Scenario& scenario, const Trial& trial) {
   Suspects suspects;
   for (const FaultSpec& fault : scenario.faults.timeline) {
     if (fault.kind == FaultKind::kHeal) continue;
-    const auto fired = trial.fired.find(fault.id);
-    suspects.push_back({fault.id, fired != trial.fired.end()
+    const auto fired = trial.fired_faults.find(fault.id);
+    suspects.push_back({fault.id, fired != trial.fired_faults.end()
                                       ? fired->second
                                       : FiredFault{kNever}});
   }
@@ -39,7 +39,8 @@ Suspects SuspectsOf(const Scenario& scenario, const Trial& trial) {
 // debugging. Mostly the last one or three before the harm are enough. If the
 // crash that lost a write is known, it is preferred to others that lose one
 // too.
-std::vector<Suspects> LatestOf(const Suspects& suspects, const Trial& trial) {
+std::vector<Suspects> LatestSuspectSets(const Suspects& suspects,
+                                        const Trial& trial) {
   const bool traced = trial.lost_at >= 0;
   const Nanos struck_at = traced ? trial.lost_at : trial.detected_at;
   const auto end = absl::c_find_if(
@@ -75,7 +76,7 @@ std::set<std::string> NeededFaults(const Scenario& scenario, const Trial& trial,
     return one.fired.at > trial.detected_at || !one.fired.effective;
   });
   if (likely.size() < best.size()) take_first({likely});
-  take_first(LatestOf(best, trial));
+  take_first(LatestSuspectSets(best, trial));
   const Suspects all = best;
   MinimalSubset(all.size(), [&](const std::vector<Subset>& subsets) {
     std::vector<Suspects> sets;
@@ -104,8 +105,8 @@ Scenario WithOnlyFaults(const Scenario& scenario, const Trial& trial,
       continue;
     }
     if (WaitsForFault(fault.trigger) && is_gone(fault.trigger.fault)) {
-      const auto fired = trial.fired.find(fault.id);
-      if (fired == trial.fired.end()) continue;
+      const auto fired = trial.fired_faults.find(fault.id);
+      if (fired == trial.fired_faults.end()) continue;
       fault.trigger = FaultTrigger();
       fault.trigger.at = fired->second.at;
     }

@@ -11,13 +11,13 @@ namespace wringer::sim {
 namespace {
 
 // Distances in milliseconds that are tried before and after the scheduled time.
-constexpr Nanos kDistances[] = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000};
+constexpr Nanos kOffsetsMillis[] = {1, 2, 5, 10, 20, 50, 100, 200, 500, 1000};
 constexpr std::uint64_t kOtherSeeds = 10;
 
 // The times to try, sorted, including `at`.
 std::vector<Nanos> TimesAround(Nanos at, Nanos end) {
   std::vector<Nanos> moments = {at};
-  for (const Nanos distance : kDistances) {
+  for (const Nanos distance : kOffsetsMillis) {
     const Nanos by = distance * kMillisecond;
     if (at - by >= 0) moments.push_back(at - by);
     if (at + by < end) moments.push_back(at + by);
@@ -31,8 +31,8 @@ std::vector<Nanos> TimesAround(Nanos at, Nanos end) {
 }
 
 template <typename Edit>
-TimeRange Probe(const Scenario& scenario, Nanos at, VariantRunner* runner,
-                const Edit& edit) {
+TimeRange ProbeTimeRange(const Scenario& scenario, Nanos at,
+                         VariantRunner* runner, const Edit& edit) {
   const std::vector<Nanos> moments = TimesAround(at, scenario.run.length);
   std::vector<Scenario> proposals;
   for (const Nanos moment : moments) {
@@ -40,7 +40,7 @@ TimeRange Probe(const Scenario& scenario, Nanos at, VariantRunner* runner,
     edit(&next, moment);
     proposals.push_back(std::move(next));
   }
-  const std::vector<bool> failing = runner->Failing(proposals);
+  const std::vector<bool> failing = runner->WhichStillFail(proposals);
   const auto place = static_cast<std::size_t>(
       std::find(moments.begin(), moments.end(), at) - moments.begin());
   std::size_t first = place;
@@ -49,7 +49,7 @@ TimeRange Probe(const Scenario& scenario, Nanos at, VariantRunner* runner,
   while (last + 1 < moments.size() && failing[last + 1]) ++last;
   return {.first = moments[first],
           .last = moments[last],
-          .to_the_end = last + 1 == moments.size() && last > place};
+          .is_open_ended = last + 1 == moments.size() && last > place};
 }
 
 void ProbeValues(const Scenario& scenario, VariantRunner* runner,
@@ -63,10 +63,10 @@ void ProbeValues(const Scenario& scenario, VariantRunner* runner,
     }
     const bool writes = kind == ScriptKind::kPut || kind == ScriptKind::kCas;
     const std::vector<bool> failing =
-        writes ? runner->Failing(proposals) : std::vector<bool>{false};
+        writes ? runner->WhichStillFail(proposals) : std::vector<bool>{false};
     if (runner->stopped()) return;
-    out->any_value.push_back(std::all_of(failing.begin(), failing.end(),
-                                         [](bool one) { return one; }));
+    out->fails_with_any_size.push_back(std::all_of(
+        failing.begin(), failing.end(), [](bool one) { return one; }));
   }
 }
 
@@ -77,7 +77,7 @@ void ProbeSeeds(const Scenario& scenario, VariantRunner* runner,
     proposals.push_back(scenario);
     proposals.back().seed = scenario.seed.value_or(0) + 1000 + i;
   }
-  const std::vector<bool> failing = runner->Failing(proposals);
+  const std::vector<bool> failing = runner->WhichStillFail(proposals);
   if (runner->stopped()) return;
   out->seeds_tried = kOtherSeeds;
   out->seeds_failing = static_cast<std::uint64_t>(
@@ -86,9 +86,11 @@ void ProbeSeeds(const Scenario& scenario, VariantRunner* runner,
 
 void ProbeEngines(const Scenario& scenario, VariantRunner* runner,
                   Tolerance* out) {
-  for (const auto& [name, next] : SystemOf(scenario).Variants(scenario)) {
+  for (const auto& [name, next] :
+       SystemOf(scenario).EquivalentVariants(scenario)) {
     if (runner->stopped()) return;
-    if (runner->Failing({next})[0]) out->engines.emplace_back(name);
+    if (runner->WhichStillFail({next})[0])
+      out->failing_engines.emplace_back(name);
   }
 }
 
@@ -105,21 +107,22 @@ Tolerance ProbeTolerance(const Scenario& scenario, VariantRunner* runner) {
   for (std::size_t i = 0; i < scenario.faults.timeline.size(); ++i) {
     const FaultTrigger& trigger = scenario.faults.timeline[i].trigger;
     if (trigger.kind != FaultTrigger::Kind::kAt) {
-      out.faults.push_back({});
+      out.fault_times.push_back({});
       continue;
     }
     const auto edit = [i](Scenario* next, Nanos at) {
       next->faults.timeline[i].trigger.at = at;
     };
-    const TimeRange range = Probe(scenario, trigger.at, runner, edit);
-    if (!add(&out.faults, range)) return out;
+    const TimeRange range = ProbeTimeRange(scenario, trigger.at, runner, edit);
+    if (!add(&out.fault_times, range)) return out;
   }
   for (std::size_t i = 0; i < scenario.workload.script.size(); ++i) {
     const auto edit = [i](Scenario* next, Nanos at) {
       next->workload.script[i].at = at;
     };
     const Nanos at = scenario.workload.script[i].at;
-    if (!add(&out.operations, Probe(scenario, at, runner, edit))) return out;
+    if (!add(&out.operation_times, ProbeTimeRange(scenario, at, runner, edit)))
+      return out;
   }
   ProbeValues(scenario, runner, &out);
   ProbeSeeds(scenario, runner, &out);
@@ -129,7 +132,7 @@ Tolerance ProbeTolerance(const Scenario& scenario, VariantRunner* runner) {
 
 std::string RangeText(const TimeRange& range, Nanos written) {
   const bool earlier = range.first < written;
-  if (range.to_the_end) {
+  if (range.is_open_ended) {
     return earlier ? absl::StrCat("also fails at any time from ",
                                   DurationText(range.first))
                    : "also fails at any later time";

@@ -16,18 +16,18 @@ namespace wringer::sim {
 struct TimeRange {
   Nanos first = 0;
   Nanos last = 0;
-  bool to_the_end = false;  // `last` is the latest time that was tried
+  bool is_open_ended = false;  // `last` is the latest time that was tried
 };
 
 struct Tolerance {
-  std::vector<TimeRange> faults;      // by index in the timeline
-  std::vector<TimeRange> operations;  // by index in the script
+  std::vector<TimeRange> fault_times;      // by index in the timeline
+  std::vector<TimeRange> operation_times;  // by index in the script
   // By index in the script: true if the failure remained with every value size.
-  std::vector<bool> any_value;
+  std::vector<bool> fails_with_any_size;
   std::uint64_t seeds_tried = 0;
   std::uint64_t seeds_failing = 0;
   // Other storage engines with which the scenario fails as well.
-  std::vector<std::string> engines;
+  std::vector<std::string> failing_engines;
 };
 
 // For each fault and operation, runs about twenty variants of the scenario.

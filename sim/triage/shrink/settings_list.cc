@@ -13,15 +13,16 @@ namespace wringer::sim {
 namespace {
 
 // Tables that do not describe the system or its world.
-constexpr std::string_view kOtherTables[] = {"run", "faults", "expect"};
+constexpr std::string_view kExcludedTables[] = {"run", "faults", "expect"};
 // Settings that have shrinking passes of their own, or must not change.
 constexpr std::string_view kExcludedSettings[] = {
     "replication.model",  "cluster.nodes",       "workload.clients",
     "workload.script_of", "workload.keys.count", "workload.operations",
     "cluster.zones"};
 
-void Walk(const Table& table, const void* object, const void* default_value,
-          const std::string& path, std::vector<ChangedSetting>* out) {
+void CollectChangedSettings(const Table& table, const void* object,
+                            const void* default_value, const std::string& path,
+                            std::vector<ChangedSetting>* out) {
   for (const Field& field : table.fields) {
     const std::string at = absl::StrCat(path, ".", field.key);
     if (absl::c_linear_search(kExcludedSettings, at)) continue;
@@ -29,7 +30,7 @@ void Walk(const Table& table, const void* object, const void* default_value,
       const void* inner = field.find(object);
       const void* other = field.find(default_value);
       if (inner != nullptr && other != nullptr) {
-        Walk(field.table(), inner, other, at, out);
+        CollectChangedSettings(field.table(), inner, other, at, out);
       }
     } else if (field.form == Field::Form::kValue) {
       const auto value = field.write(object);
@@ -46,7 +47,7 @@ void Walk(const Table& table, const void* object, const void* default_value,
 Scenario WithoutUnusedOptions(const Scenario& scenario) {
   std::vector<ChangedSetting> unused = ChangedSettings(scenario);
   std::erase_if(unused, [&scenario](const ChangedSetting& setting) {
-    return !SystemOf(scenario).IsUnused(scenario, setting.path);
+    return !SystemOf(scenario).IsUnusedSetting(scenario, setting.path);
   });
   return WithDefaults(scenario, unused).value_or(scenario);
 }
@@ -58,12 +59,13 @@ std::vector<ChangedSetting> ChangedSettings(const Scenario& scenario) {
   for (const Field& field : top.fields) {
     const std::string_view key(field.key.data(), field.key.size());
     if (field.form != Field::Form::kTable ||
-        absl::c_linear_search(kOtherTables, key))
+        absl::c_linear_search(kExcludedTables, key))
       continue;
-    const void* usual =
-        field.find(default_value);  // null for an optional table
+    // Null for an optional table.
+    const void* usual = field.find(default_value);
     if (usual == nullptr) continue;
-    Walk(field.table(), field.find(&scenario), usual, std::string(key), &out);
+    CollectChangedSettings(field.table(), field.find(&scenario), usual,
+                           std::string(key), &out);
   }
   return out;
 }

@@ -21,8 +21,9 @@ constexpr int kMaxRounds = 4;
 
 // The elements of `before` whose `name` no element of `after` has.
 template <typename T>
-std::vector<T> Missing(std::vector<T> before, const std::vector<T>& after,
-                       std::string T::* name) {
+std::vector<T> RemovedElements(std::vector<T> before,
+                               const std::vector<T>& after,
+                               std::string T::* name) {
   std::set<std::string> left;
   for (const T& one : after) left.insert(one.*name);
   std::erase_if(before, [&](const T& one) { return left.contains(one.*name); });
@@ -42,10 +43,10 @@ Scenario WithMutants(const Scenario& scenario, const Subset& kept) {
 // result would be inconclusive once its bug is fixed.
 void MakeTruncatedFaultsOptional(const Trial& trial, Scenario* scenario) {
   for (FaultSpec& fault : scenario->faults.timeline) {
-    const auto fired = trial.fired.find(fault.id);
+    const auto fired = trial.fired_faults.find(fault.id);
     fault.optional |=
-        fired != trial.fired.end() && fault.duration &&
-        !IsCommand(fault.kind) &&
+        fired != trial.fired_faults.end() && fault.duration &&
+        !IsOperatorCommand(fault.kind) &&
         fired->second.at + fault.duration->high >= scenario->run.length;
   }
 }
@@ -61,10 +62,10 @@ ShrinkSize SizeOf(const Scenario& scenario) {
           .settings = ChangedSettings(scenario).size()};
 }
 
-std::optional<std::size_t> Shrinker::FirstSmaller(
+std::optional<std::size_t> Shrinker::FindFirstAcceptable(
     const std::vector<Scenario>& proposals) {
   return runner_->FirstAccepted(proposals, [this](const Trial& trial) {
-    return trial.same && trial.events <= max_events_;
+    return trial.can_replace_original && trial.events <= max_events_;
   });
 }
 
@@ -72,8 +73,9 @@ std::optional<std::size_t> Shrinker::FirstSmaller(
 void Shrinker::ShrinkFaults() {
   const std::optional<Trial> trial = runner_->RunVariant(best_);
   if (!trial) return;
-  const std::set<std::string> needed = NeededFaults(
-      best_, *trial, runner_, [](const Trial& one) { return one.same; });
+  const std::set<std::string> needed =
+      NeededFaults(best_, *trial, runner_,
+                   [](const Trial& one) { return one.can_replace_original; });
   const auto is_gone = [&](const FaultSpec& fault) {
     return fault.kind != FaultKind::kHeal && !needed.contains(fault.id);
   };
@@ -91,7 +93,7 @@ bool Shrinker::AdoptFirstFailing(std::vector<Scenario> proposals) {
     return DumpScenario(proposal) == present;
   });
   if (proposals.empty() || runner_->stopped()) return false;
-  const auto hit = FirstSmaller(proposals);
+  const auto hit = FindFirstAcceptable(proposals);
   if (!hit) return false;
   best_ = proposals[*hit];
   return true;
@@ -130,7 +132,7 @@ void Shrinker::MinimiseBy(std::size_t size, const Edit& edit) {
           places.push_back(i);
         }
         if (proposals.empty() || runner_->stopped()) return std::nullopt;
-        const auto hit = FirstSmaller(proposals);
+        const auto hit = FindFirstAcceptable(proposals);
         if (!hit) return std::nullopt;
         best_ = proposals[*hit];
         return places[*hit];
@@ -138,8 +140,8 @@ void Shrinker::MinimiseBy(std::size_t size, const Edit& edit) {
 }
 
 template <typename Body, typename Measure>
-void Shrinker::Pass(const char* name, const Measure& measure,
-                    const Body& body) {
+void Shrinker::RunPass(const char* name, const Measure& measure,
+                       const Body& body) {
   if (runner_->stopped()) return;
   PassReport report;
   report.name = name;
@@ -156,14 +158,15 @@ void Shrinker::Pass(const char* name, const Measure& measure,
 // on the same key; all up to the failure.
 void Shrinker::KeepOnlyWitnessOperations() {
   const auto sight = runner_->RunVariant(best_);
-  if (!sight || !sight->same) return;
+  if (!sight || !sight->can_replace_original) return;
   const std::vector<ScriptedOp>& script = best_.workload.script;
-  const Nanos end = sight->seen_at >= 0 ? sight->seen_at : best_.run.length;
+  const Nanos end = sight->detected_in_load_at >= 0 ? sight->detected_in_load_at
+                                                    : best_.run.length;
   const auto in_story = [&](const ScriptedOp& op) {
-    return absl::c_linear_search(sight->story, op.id);
+    return absl::c_linear_search(sight->witness_ops, op.id);
   };
   const auto on_key = [&](const ScriptedOp& op) {
-    return op.key == sight->story_key;
+    return op.key == sight->witness_key;
   };
   Subset story;
   Subset key_before;
@@ -219,8 +222,8 @@ void Shrinker::ShrinkLength() {
   std::set<Nanos> lengths;
   for (const Nanos more : {1, 10, 100, 500, 2000}) {
     lengths.insert(last + more * kMillisecond);
-    if (sight && sight->seen_at >= 0) {
-      lengths.insert(sight->seen_at + more * kMillisecond);
+    if (sight && sight->detected_in_load_at >= 0) {
+      lengths.insert(sight->detected_in_load_at + more * kMillisecond);
     }
   }
   for (const Nanos divisor : {8, 4, 2}) {
@@ -235,7 +238,7 @@ void Shrinker::ShrinkLength() {
       proposals.push_back(with_length(length));
   }
   AdoptFirstFailing(proposals);
-  if (options_.liveness) return;
+  if (options_.is_liveness_failure) return;
   proposals.clear();
   for (const Nanos settle : {200, 500, 1000, 2000, 4000}) {
     if (settle * kMillisecond >= best_.run.settle) break;
@@ -302,8 +305,9 @@ void Shrinker::WeakenFaults() {
   DropHeals();
   const std::vector<FaultSpec> apart = best_.faults.timeline;
   AdoptWhileFailing([this] { return MergedFaults(best_); });
-  const auto gone = Missing(apart, best_.faults.timeline, &FaultSpec::id);
-  merged_.insert(merged_.end(), gone.begin(), gone.end());
+  const auto gone =
+      RemovedElements(apart, best_.faults.timeline, &FaultSpec::id);
+  merged_faults_.insert(merged_faults_.end(), gone.begin(), gone.end());
   for (std::size_t i = 0; i < best_.faults.timeline.size(); ++i) {
     for (int step = 0; step < 24; ++step) {
       if (!AdoptFirstFailing(WeakerFaults(best_, i))) break;
@@ -338,7 +342,7 @@ void Shrinker::MergeClients() {
 }
 
 // Removes idle time between scheduled events.
-void Shrinker::CloseGaps() {
+void Shrinker::RemoveIdleTime() {
   std::size_t i = 0;
   while (i < ScheduledTimesOf(best_).size() && !runner_->stopped()) {
     const std::vector<Nanos> moments = ScheduledTimesOf(best_);
@@ -348,7 +352,7 @@ void Shrinker::CloseGaps() {
     for (const Nanos sixteenths : {16, 15, 12, 8}) {
       const Nanos by = gap / 16 * sixteenths;
       if (by >= kMillisecond) {
-        proposals.push_back(WithShift(best_, moments[i], by));
+        proposals.push_back(WithTimesShiftedEarlier(best_, moments[i], by));
       }
     }
     // After a success, try to shorten the same gap further.
@@ -401,7 +405,7 @@ void Shrinker::TrySmallSeeds() {
   AdoptFirstFailing(proposals);
 }
 
-void Shrinker::Round() {
+void Shrinker::RunRound() {
   const auto faults = [](const Scenario& s) {
     return absl::StrCat(s.faults.timeline.size());
   };
@@ -420,28 +424,28 @@ void Shrinker::Round() {
   const auto length = [](const Scenario& s) {
     return reports::DurationText(s.run.length);
   };
-  Pass("faults", faults, [this] {
+  RunPass("faults", faults, [this] {
     ShrinkFaults();
     if (best_.mutants.size() > 1) Minimise(best_.mutants.size(), WithMutants);
   });
   if (options_.faults_only) {
-    return Pass("faults", faults, [this] { WeakenFaults(); });
+    return RunPass("faults", faults, [this] { WeakenFaults(); });
   }
   if (best_.workload.script.empty()) {
-    Pass("clients", clients, [this] { ShrinkDrawnClients(); });
+    RunPass("clients", clients, [this] { ShrinkDrawnClients(); });
   } else {
-    Pass("operations", operations, [this] { ShrinkOperations(); });
+    RunPass("operations", operations, [this] { ShrinkOperations(); });
   }
-  Pass("length", length, [this] { ShrinkLength(); });
-  Pass("nodes", nodes, [this] { ShrinkNodes(); });
-  Pass("settings", settings, [this] { ShrinkSettings(); });
-  Pass("faults", faults, [this] { WeakenFaults(); });
-  Pass("clients", clients, [this] {
+  RunPass("length", length, [this] { ShrinkLength(); });
+  RunPass("nodes", nodes, [this] { ShrinkNodes(); });
+  RunPass("settings", settings, [this] { ShrinkSettings(); });
+  RunPass("faults", faults, [this] { WeakenFaults(); });
+  RunPass("clients", clients, [this] {
     SimplifyOperations();
     MergeClients();
   });
-  Pass("length", length, [this] {
-    CloseGaps();
+  RunPass("length", length, [this] {
+    RemoveIdleTime();
     ShrinkLength();
     RoundTimes();
     TrySmallSeeds();
@@ -456,14 +460,14 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   result.scenario = best_;
   result.before = SizeOf(scenario);
   const auto first = runner_->RunVariant(best_);
-  if (!first || !first->same) return result;
+  if (!first || !first->can_replace_original) return result;
   result.reproduced = true;
   max_events_ = 2 * first->events;
   AdoptFirstFailing({WithoutUnusedOptions(best_)});
   const std::vector<ChangedSetting> settings = ChangedSettings(best_);
   for (int round = 0; round < kMaxRounds && !runner_->stopped(); ++round) {
     const Scenario before = best_;
-    Round();
+    RunRound();
     result.complete = best_ == before && !runner_->stopped();
     if (result.complete) break;
   }
@@ -472,12 +476,12 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   result.scenario = best_;
   result.after = SizeOf(best_);
   result.runs = runner_->runs();
+  result.faults_dropped = RemovedElements(
+      scenario.faults.timeline, best_.faults.timeline, &FaultSpec::id);
   result.faults_dropped =
-      Missing(scenario.faults.timeline, best_.faults.timeline, &FaultSpec::id);
-  result.faults_dropped =
-      Missing(result.faults_dropped, merged_, &FaultSpec::id);
+      RemovedElements(result.faults_dropped, merged_faults_, &FaultSpec::id);
   result.settings_dropped =
-      Missing(settings, ChangedSettings(best_), &ChangedSetting::path);
+      RemovedElements(settings, ChangedSettings(best_), &ChangedSetting::path);
   for (const Mutant mutant : scenario.mutants) {
     if (absl::c_linear_search(best_.mutants, mutant)) continue;
     result.mutants_dropped.emplace_back(Info(mutant).name);
@@ -485,11 +489,11 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   return result;
 }
 
-ShrinkResult Shrinker::RunFirst(const std::vector<Scenario>& scenarios) {
+ShrinkResult Shrinker::RunFirstFailing(const std::vector<Scenario>& scenarios) {
   ShrinkResult result;
   for (std::size_t i = 0; i < scenarios.size(); ++i) {
     result = Run(scenarios[i]);
-    result.start = i;
+    result.candidate_index = i;
     if (result.reproduced || runner_->stopped()) break;
   }
   return result;
@@ -514,7 +518,8 @@ std::vector<Scenario> ShrinkCandidatesOf(const Scenario& scenario,
 }
 
 ShrinkOptions ShrinkOptionsFor(const TargetFailure& target) {
-  return {.liveness = target.liveness(), .faults_only = target.missed_limit()};
+  return {.is_liveness_failure = target.is_liveness_failure(),
+          .faults_only = target.missed_limit()};
 }
 
 }  // namespace wringer::sim

@@ -40,7 +40,7 @@ struct ShrinkOptions {
   // True if the failure is that the cluster did not recover or a client got no
   // response. Such a failure depends on the waiting time (run.settle), so the
   // shrinker does not shorten this time.
-  bool liveness = false;
+  bool is_liveness_failure = false;
   // True if the failure is a missed expectation, such as a minimum throughput.
   // The shrinker then changes only the faults, because a smaller load or
   // cluster could miss the expectation for another reason.
@@ -71,8 +71,8 @@ ShrinkSize SizeOf(const Scenario& scenario);
 struct ShrinkResult {
   // False: the given scenario does not show the failure.
   bool reproduced = false;
-  // RunFirst: index of the scenario that was shrunk.
-  std::size_t start = 0;
+  // RunFirstFailing: index of the scenario that was shrunk.
+  std::size_t candidate_index = 0;
   bool complete = false;  // false: the budget or the rounds ran out
   Scenario scenario;
   ShrinkSize before;
@@ -86,9 +86,9 @@ struct ShrinkResult {
 
 ShrinkOptions ShrinkOptionsFor(const TargetFailure& target);
 
-// The arguments for RunFirst: a scenario that lists all operations and faults
-// of the run, and one that lists only the faults. Limits and marks are left
-// out, because they are meant for the original load, unless a limit is the
+// The arguments for RunFirstFailing: a scenario that lists all operations and
+// faults of the run, and one that lists only the faults. Limits and marks are
+// left out, because they are meant for the original load, unless a limit is the
 // failure.
 std::vector<Scenario> ShrinkCandidatesOf(const Scenario& scenario,
                                          const RunResult& result,
@@ -103,14 +103,14 @@ class Shrinker {
 
   ShrinkResult Run(const Scenario& scenario);
   // Shrinks the first of these scenarios that shows the failure.
-  ShrinkResult RunFirst(const std::vector<Scenario>& scenarios);
+  ShrinkResult RunFirstFailing(const std::vector<Scenario>& scenarios);
   // The smallest scenario so far, for progress output.
   const Scenario& best() const { return best_; }
 
  private:
-  void Round();
+  void RunRound();
   // The first proposal that still fails, and has not multiplied the events.
-  std::optional<std::size_t> FirstSmaller(
+  std::optional<std::size_t> FindFirstAcceptable(
       const std::vector<Scenario>& proposals);
   void ShrinkFaults();
   void DropHeals();
@@ -124,7 +124,7 @@ class Shrinker {
   template <typename Edit>
   void MinimiseBy(std::size_t size, const Edit& edit);
   template <typename Body, typename Measure>
-  void Pass(const char* name, const Measure& measure, const Body& body);
+  void RunPass(const char* name, const Measure& measure, const Body& body);
 
   void ShrinkOperations();
   void ShrinkDrawnClients();
@@ -135,7 +135,7 @@ class Shrinker {
   void WeakenFaults();
   void SimplifyOperations();
   void MergeClients();
-  void CloseGaps();
+  void RemoveIdleTime();
   void RoundTimes();
   void TrySmallSeeds();
 
@@ -145,7 +145,7 @@ class Shrinker {
   Scenario best_;
   // Twice those of the original run: a default may be a much faster pace.
   std::uint64_t max_events_ = 0;
-  std::vector<FaultSpec> merged_;  // faults that became part of another
+  std::vector<FaultSpec> merged_faults_;  // faults that became part of another
 };
 
 }  // namespace wringer::sim

@@ -1,6 +1,6 @@
 // A running hash over all events of a run. It saves intermediate values
-// (DigestMark), so that a binary search can find the first difference between
-// two runs.
+// (DigestCheckpoint), so that a binary search can find the first difference
+// between two runs.
 //
 // The fields of an event are combined first, then folded into the hash with one
 // multiplication: about two nanoseconds per event. Only the fields of the event
@@ -21,7 +21,7 @@
 namespace wringer::sim {
 
 // The digest after `event_number` events.
-struct DigestMark {
+struct DigestCheckpoint {
   std::uint64_t event_number = 0;
   Nanos at = 0;
   std::uint64_t digest = 0;
@@ -29,11 +29,11 @@ struct DigestMark {
 
 class EventDigest {
  public:
-  // Saves a DigestMark every 2^mark_shift events. The first ones are closer
-  // together, at powers of two, to locate differences in short runs too.
+  // Saves a DigestCheckpoint every 2^mark_shift events. The first ones are
+  // closer together, at powers of two, to locate differences in short runs too.
   explicit EventDigest(int mark_shift)
-      : mark_every_(std::uint64_t{1} << mark_shift),
-        next_mark_(std::min(mark_every_, kFirstMark)) {}
+      : checkpoint_interval_(std::uint64_t{1} << mark_shift),
+        next_checkpoint_(std::min(checkpoint_interval_, kFirstCheckpoint)) {}
 
   // Adds one event to the hash. `e` is an Event or an EventRecord.
   template <typename E>
@@ -44,21 +44,23 @@ class EventDigest {
         MulFold(std::uint64_t(e.at) ^ kTimeKey, e.op ^ kOpKey) ^
         MulFold(who ^ kNodeKey, std::uint64_t(e.kind) ^ kKindKey);
     value_ = MulFold(value_ ^ what, kChainKey);
-    if (event_number == next_mark_) [[unlikely]] {
-      AddMark(event_number, e.at);
+    if (event_number == next_checkpoint_) [[unlikely]] {
+      AddCheckpoint(event_number, e.at);
     }
   }
 
   std::uint64_t value() const { return value_; }
-  const std::vector<DigestMark>& marks() const { return marks_; }
-
- private:
-  [[gnu::noinline]] void AddMark(std::uint64_t event_number, Nanos at) {
-    marks_.push_back({event_number, at, value_});
-    next_mark_ += std::min(event_number, mark_every_);
+  const std::vector<DigestCheckpoint>& checkpoints() const {
+    return checkpoints_;
   }
 
-  static constexpr std::uint64_t kFirstMark = 32;
+ private:
+  [[gnu::noinline]] void AddCheckpoint(std::uint64_t event_number, Nanos at) {
+    checkpoints_.push_back({event_number, at, value_});
+    next_checkpoint_ += std::min(event_number, checkpoint_interval_);
+  }
+
+  static constexpr std::uint64_t kFirstCheckpoint = 32;
 
   // Odd, random-looking constants. They are part of the digest format: changing
   // one changes every stored digest.
@@ -68,10 +70,10 @@ class EventDigest {
   static constexpr std::uint64_t kKindKey = 0x589965cc75374cc3u;
   static constexpr std::uint64_t kChainKey = 0x1d8e4e27c47d124fu;
 
-  std::uint64_t value_ = Purpose("wringer.digest.1");
-  std::uint64_t mark_every_;
-  std::uint64_t next_mark_;
-  std::vector<DigestMark> marks_;
+  std::uint64_t value_ = PurposeId("wringer.digest.1");
+  std::uint64_t checkpoint_interval_;
+  std::uint64_t next_checkpoint_;
+  std::vector<DigestCheckpoint> checkpoints_;
 };
 
 }  // namespace wringer::sim

@@ -8,7 +8,7 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::size_t kEventsBefore = 8;
+constexpr std::size_t kContextEvents = 8;
 
 std::string SideText(Slice side, const std::optional<EventRecord>& event) {
   return absl::StrCat("  ", side, "  ",
@@ -18,32 +18,33 @@ std::string SideText(Slice side, const std::optional<EventRecord>& event) {
 }  // namespace
 
 DigestTrail TrailOf(const World& world) {
-  return {.marks = world.digest_marks(),
+  return {.checkpoints = world.digest_checkpoints(),
           .events_run = world.events_run(),
           .digest = world.digest()};
 }
 
 std::optional<EventWindow> FirstDifference(const DigestTrail& left,
                                            const DigestTrail& right) {
-  const std::size_t common = std::min(left.marks.size(), right.marks.size());
+  const std::size_t common =
+      std::min(left.checkpoints.size(), right.checkpoints.size());
   // Each digest depends on the previous one, so once two runs differ they stay
   // different. That allows a binary search.
   std::size_t equal = 0;
   std::size_t differ = common;
   while (equal < differ) {
     const std::size_t middle = equal + (differ - equal) / 2;
-    WR_CHECK(left.marks[middle].event_number ==
-             right.marks[middle].event_number);
-    if (left.marks[middle].digest == right.marks[middle].digest) {
+    WR_CHECK(left.checkpoints[middle].event_number ==
+             right.checkpoints[middle].event_number);
+    if (left.checkpoints[middle].digest == right.checkpoints[middle].digest) {
       equal = middle + 1;
     } else {
       differ = middle;
     }
   }
   const std::uint64_t after =
-      equal == 0 ? 0 : left.marks[equal - 1].event_number;
+      equal == 0 ? 0 : left.checkpoints[equal - 1].event_number;
   if (equal < common) {
-    return EventWindow{after, left.marks[equal].event_number};
+    return EventWindow{after, left.checkpoints[equal].event_number};
   }
   if (left.events_run == right.events_run && left.digest == right.digest) {
     return std::nullopt;
@@ -72,8 +73,8 @@ Divergence CompareWindows(const WindowRecorder& left,
   while (i < a.size() && i < b.size() && a[i] == b[i]) ++i;
 
   Divergence divergence;
-  for (std::size_t k = i - std::min(i, kEventsBefore); k < i; ++k) {
-    divergence.before.push_back(a[k]);
+  for (std::size_t k = i - std::min(i, kContextEvents); k < i; ++k) {
+    divergence.common_events.push_back(a[k]);
   }
   if (i == a.size() && i == b.size()) return divergence;
   divergence.event_number = left.window().after + i + 1;
@@ -88,7 +89,7 @@ std::string DivergenceText(const Divergence& divergence) {
   }
   std::string text = absl::StrCat("the runs first differ at event ",
                                   divergence.event_number, "\n");
-  for (const EventRecord& event : divergence.before) {
+  for (const EventRecord& event : divergence.common_events) {
     absl::StrAppend(&text, "  both   ", EventText(event), "\n");
   }
   absl::StrAppend(&text, SideText("left ", divergence.left),

@@ -1,7 +1,7 @@
 // Finds the first event in which two runs differ.
 //
 // Two runs of one (build, scenario, seed) must give one digest. A run saves its
-// digest at regular intervals (DigestMark). FirstDifference() returns the
+// digest at regular intervals (DigestCheckpoint). FirstDifference() returns the
 // window of events between the last equal digest and the first differing one.
 // Repeat both runs, each with a WindowRecorder; then CompareWindows() finds the
 // event.
@@ -25,7 +25,7 @@ namespace wringer::sim {
 
 // The digests of a run, kept for comparison with another run.
 struct DigestTrail {
-  std::vector<DigestMark> marks;
+  std::vector<DigestCheckpoint> checkpoints;
   std::uint64_t events_run = 0;
   std::uint64_t digest = 0;
 };
@@ -67,7 +67,7 @@ struct Divergence {
   std::optional<EventRecord> left;
   std::optional<EventRecord> right;
   // The last events that both runs have in common, oldest first.
-  std::vector<EventRecord> before;
+  std::vector<EventRecord> common_events;
 };
 
 // REQUIRES: both recorded the same window.

@@ -54,16 +54,16 @@ void EventQueue::Grow() {
 }
 
 // Puts one record that was never used on the free list.
-void EventQueue::AddRecord() {
+void EventQueue::AddFreeRecord() {
   if (slab_end_ == capacity_) Grow();
-  free_ = slab_end_++;
-  slab_[free_].generation = 1;
-  next_[free_] = 0;
+  free_list_ = slab_end_++;
+  slab_[free_list_].generation = 1;
+  next_[free_list_] = 0;
 }
 
 void EventQueue::AbortOnPastEvent(Nanos at) const {
   FailCheck(__FILE__, __LINE__, "at >= base",
-            absl::StrCat("event at ", at, " before ", base_));
+            absl::StrCat("event at ", at, " before ", base_time_));
 }
 
 void EventQueue::Requeue(EventIndex index, Nanos at) {
@@ -155,7 +155,7 @@ EventIndex EventQueue::CascadeAndPopWith(unsigned position, Nanos limit) {
   const EventIndex earliest = EarliestOf<Fetch>(first);
   if (slab_[earliest].at <= limit) {
     RemoveAndMarkTaken(&slots_[position], earliest, slab_ + earliest);
-    base_ = std::uint64_t(slab_[earliest].at);
+    base_time_ = std::uint64_t(slab_[earliest].at);
     const EventIndex rest = slots_[position].first;
     slots_[position] = EventList{};
     MarkEmpty(position);
@@ -168,7 +168,7 @@ EventIndex EventQueue::CascadeAndPopWith(unsigned position, Nanos limit) {
   const std::uint64_t start = (std::uint64_t(slab_[first].at) >> shift)
                               << shift;
   if (start > std::uint64_t(limit)) return 0;
-  base_ = start;
+  base_time_ = start;
   slots_[position] = EventList{};
   MarkEmpty(position);
   Cascade<Fetch>(first);

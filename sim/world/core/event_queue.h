@@ -57,21 +57,21 @@ class EventQueue {
   // simulator.
   EventIndex Add(const EventSpec& spec) {
     // Compare as unsigned numbers, so that a negative time fails too.
-    if (std::uint64_t(spec.at) - base_ > std::uint64_t(kNever) - base_)
-        [[unlikely]] {
+    if (std::uint64_t(spec.at) - base_time_ >
+        std::uint64_t(kNever) - base_time_) [[unlikely]] {
       AbortOnPastEvent(spec.at);
     }
     return AddUnchecked(spec);
   }
   // Like Add, without the check. REQUIRES: spec.at is not in the past.
   [[gnu::always_inline]] EventIndex AddUnchecked(const EventSpec& spec) {
-    if (free_ == 0) [[unlikely]] {
-      AddRecord();
+    if (free_list_ == 0) [[unlikely]] {
+      AddFreeRecord();
     }
-    const EventIndex index = free_;
+    const EventIndex index = free_list_;
     Event* event = slab_ + index;
-    free_ = next_[index];
-    ++live_;
+    free_list_ = next_[index];
+    ++live_count_;
     event->at = spec.at;
     event->fn = spec.fn;
     event->object = spec.object;
@@ -90,14 +90,15 @@ class EventQueue {
   // Removes and returns the earliest event if its time is <= `limit`; otherwise
   // returns 0. The record stays valid until Free, Requeue or RequeueFirst.
   EventIndex PopUntil(Nanos limit) {
-    if (groups_ == 0) return 0;
-    const unsigned group = unsigned(std::countr_zero(groups_));
+    if (used_groups_ == 0) return 0;
+    const unsigned group = unsigned(std::countr_zero(used_groups_));
     const unsigned position =
-        group * kSlotsPerGroup + unsigned(std::countr_zero(used_[group]));
+        group * kSlotsPerGroup + unsigned(std::countr_zero(used_slots_[group]));
     const EventList list = slots_[position];
     if (position < kSlots || list.first == list.last) {
       // The slot holds one instant or one event, so its head is the earliest.
-      return slab_[list.first].at <= limit ? Take(list.first, position) : 0;
+      return slab_[list.first].at <= limit ? PopFromSlot(list.first, position)
+                                           : 0;
     }
     return CascadeAndPop(position, limit);
   }
@@ -165,17 +166,17 @@ class EventQueue {
   }
 
   // True if the queue has no event before kEndOfTime.
-  bool idle() const { return (groups_ & kFiniteTimeGroupMask) == 0; }
-  std::size_t size() const { return live_; }  // events not yet freed
+  bool idle() const { return (used_groups_ & kFiniteTimeGroupMask) == 0; }
+  std::size_t size() const { return live_count_; }  // events not yet freed
 
  private:
   static constexpr int kDigitBits = 8;
   static constexpr unsigned kSlots = 1u << kDigitBits;  // per level
   static constexpr unsigned kLevels = 8;
-  // A group is the 64 slots that share one word of the bitmap `used_`.
+  // A group is the 64 slots that share one word of the bitmap `used_slots_`.
   static constexpr unsigned kSlotsPerGroup = 64;
   static constexpr unsigned kGroups = kLevels * kSlots / kSlotsPerGroup;
-  // The bits of `groups_` whose slots are for times before kEndOfTime.
+  // The bits of `used_groups_` whose slots are for times before kEndOfTime.
   static constexpr std::uint32_t kFiniteTimeGroupMask = (1u << 29) - 1;
   static_assert(kEndOfTime >> (7 * kDigitBits) ==
                 29 * kSlotsPerGroup - 7 * kSlots);
@@ -193,7 +194,8 @@ class EventQueue {
   // The slot of an event, relative to the base.
   unsigned PositionOf(const Event& event) const {
     const std::uint64_t time = std::uint64_t(event.at);
-    const unsigned bit = 63u - unsigned(std::countl_zero((time ^ base_) | 1));
+    const unsigned bit =
+        63u - unsigned(std::countl_zero((time ^ base_time_) | 1));
     const unsigned level = bit / kDigitBits;
     const unsigned digit =
         unsigned(time >> (level * kDigitBits)) & (kSlots - 1);
@@ -202,9 +204,9 @@ class EventQueue {
   // Marks the event's slot as used. Returns whether it was used before.
   bool MarkSlotUsed(unsigned position, Event* event) {
     const std::uint64_t bit = std::uint64_t{1} << (position % kSlotsPerGroup);
-    const bool was_used = (used_[position / kSlotsPerGroup] & bit) != 0;
-    used_[position / kSlotsPerGroup] |= bit;
-    groups_ |= 1u << (position / kSlotsPerGroup);
+    const bool was_used = (used_slots_[position / kSlotsPerGroup] & bit) != 0;
+    used_slots_[position / kSlotsPerGroup] |= bit;
+    used_groups_ |= 1u << (position / kSlotsPerGroup);
     event->slot = std::uint16_t(position);
     return was_used;
   }
@@ -226,9 +228,9 @@ class EventQueue {
     Event* event = slab_ + index;
     event->state = EventState::kFree;
     ++event->generation;
-    next_[index] = free_;
-    free_ = index;
-    --live_;
+    next_[index] = free_list_;
+    free_list_ = index;
+    --live_count_;
   }
   void Detach(EventList* list, EventIndex index) {
     const EventIndex next = next_[index];
@@ -246,11 +248,11 @@ class EventQueue {
   }
   void MarkEmpty(unsigned position) {
     const unsigned group = position / kSlotsPerGroup;
-    used_[group] &= ~(std::uint64_t{1} << (position % kSlotsPerGroup));
-    if (used_[group] == 0) groups_ &= ~(1u << group);
+    used_slots_[group] &= ~(std::uint64_t{1} << (position % kSlotsPerGroup));
+    if (used_slots_[group] == 0) used_groups_ &= ~(1u << group);
   }
   // Removes the first event of a level-0 slot, or of a slot with one event.
-  EventIndex Take(EventIndex index, unsigned position) {
+  EventIndex PopFromSlot(EventIndex index, unsigned position) {
     EventList* list = &slots_[position];
     Event* event = slab_ + index;
     const EventIndex next = next_[index];
@@ -262,7 +264,7 @@ class EventQueue {
       MarkEmpty(position);
     }
     event->state = EventState::kTaken;
-    base_ = std::uint64_t(event->at);
+    base_time_ = std::uint64_t(event->at);
     return index;
   }
   EventIndex CascadeAndPop(unsigned position, Nanos limit);
@@ -275,22 +277,22 @@ class EventQueue {
   // Distributes a slot's events, from `first` on, relative to the new base.
   template <typename Fetch>
   void Cascade(EventIndex first);
-  void AddRecord();
+  void AddFreeRecord();
   void Grow();
   [[noreturn, gnu::cold, gnu::noinline]] void AbortOnPastEvent(Nanos at) const;
 
-  std::uint64_t base_ = 0;
-  std::uint32_t groups_ = 0;  // bit G: a slot of group G has events
-  EventIndex free_ = 0;
+  std::uint64_t base_time_ = 0;
+  std::uint32_t used_groups_ = 0;  // bit G: a slot of group G has events
+  EventIndex free_list_ = 0;
   Event* slab_ = nullptr;
   EventIndex* next_ = nullptr;  // for each event, the next one in its list
   Nanos* deadlines_ = nullptr;  // valid only for timers
   EventIndex slab_end_ = 1;
   EventIndex capacity_ = 0;
-  std::size_t live_ = 0;
+  std::size_t live_count_ = 0;
   // Plain arrays, because they are indexed on every event and always in bounds.
   // Arrays with bounds checks make the queue a tenth slower.
-  std::uint64_t used_[kGroups] = {};  // one bit per slot
+  std::uint64_t used_slots_[kGroups] = {};  // one bit per slot
   EventList slots_[kLevels * kSlots] = {};
 };
 

@@ -44,19 +44,20 @@ class FlightRecorder {
   // REQUIRES: the event is still in the ring.
   EventRecord At(std::uint64_t event_number) const {
     const Entry& entry = ring_[event_number & mask_];
-    return {.number = event_number,
-            .at = entry.at,
-            .kind = EventKind(entry.kind),
-            .node = NodeId(std::uint32_t(entry.who >> 32)),
-            .incarnation = Incarnation(std::uint32_t(entry.who)),
-            .op = entry.op};
+    return {
+        .number = event_number,
+        .at = entry.at,
+        .kind = EventKind(entry.kind),
+        .node = NodeId(std::uint32_t(entry.node_and_incarnation >> 32)),
+        .incarnation = Incarnation(std::uint32_t(entry.node_and_incarnation)),
+        .op = entry.op};
   }
 
  private:
   struct Entry {
     Nanos at = 0;
     std::uint64_t op = 0;
-    std::uint64_t who = 0;  // node, incarnation
+    std::uint64_t node_and_incarnation = 0;  // node, incarnation
     std::uint64_t kind = 0;
   };
   static_assert(sizeof(Entry) == 32);

@@ -42,18 +42,18 @@ void Gate::EnqueueHead(EventQueue* queue, EventIndex index, Nanos now) {
   head_ = index;
 }
 
-void Gate::Promote(EventQueue* queue, Nanos now) {
+void Gate::PromoteNextWaiter(EventQueue* queue, Nanos now) {
   if (paused_ || head_ != 0) return;
   const EventIndex index = wait_queue_.first;
   queue->Remove(&wait_queue_, index);
   EnqueueHead(queue, index, now);
 }
 
-void Gate::Leave(EventQueue* queue, EventIndex index, Nanos now) {
+void Gate::RemoveFromLine(EventQueue* queue, EventIndex index, Nanos now) {
   if (index == head_) {
     queue->Unlink(index);
     head_ = 0;
-    Next(queue, now);
+    AdvanceLine(queue, now);
     return;
   }
   WR_CHECK(queue->at(index).state == EventState::kHeld);
@@ -102,7 +102,7 @@ void Gate::Resume(EventQueue* queue, Nanos now) {
   paused_ = false;
   // The pause interrupted the CPU's work, so this work ends later.
   if (busy_until_ > paused_since_) busy_until_ += now - paused_since_;
-  Next(queue, now);
+  AdvanceLine(queue, now);
 }
 
 }  // namespace wringer::sim

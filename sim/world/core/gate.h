@@ -8,7 +8,7 @@
 // line is checked again when its turn comes.
 //
 // Invariant: if the line is not empty, its head is in the queue, unless the
-// node is paused or runs an event at this moment (then Next() follows).
+// node is paused or runs an event at this moment (then AdvanceLine() follows).
 #ifndef WR_SIM_WORLD_CORE_GATE_H_
 #define WR_SIM_WORLD_CORE_GATE_H_
 
@@ -43,14 +43,14 @@ class Gate {
 
   // Puts the next event in line into the queue. Called after an event of the
   // node has run, and when the reason for waiting is over.
-  void Next(EventQueue* queue, Nanos now) {
+  void AdvanceLine(EventQueue* queue, Nanos now) {
     if (!wait_queue_.empty()) [[unlikely]] {
-      Promote(queue, now);
+      PromoteNextWaiter(queue, now);
     }
   }
 
   // Takes a waiting event (kHead or kHeld) out of the line.
-  void Leave(EventQueue* queue, EventIndex index, Nanos now);
+  void RemoveFromLine(EventQueue* queue, EventIndex index, Nanos now);
 
   // Open starts a new incarnation of the node; Close ends it.
   void Open(Nanos now);
@@ -64,18 +64,18 @@ class Gate {
 
   void Charge(Nanos cost, Nanos now) {
     busy_until_ = std::max(busy_until_, now) + cost;
-    charged_ += cost;
+    cpu_charged_ += cost;
   }
 
   bool open() const { return open_; }
   bool paused() const { return paused_; }
   Incarnation incarnation() const { return incarnation_; }
   Nanos busy_until() const { return busy_until_; }
-  Nanos charged() const { return charged_; }  // by all incarnations
+  Nanos cpu_charged() const { return cpu_charged_; }  // by all incarnations
 
  private:
   Verdict AdmitSlowPath(EventQueue* queue, EventIndex index, Nanos now);
-  void Promote(EventQueue* queue, Nanos now);
+  void PromoteNextWaiter(EventQueue* queue, Nanos now);
   void EnqueueHead(EventQueue* queue, EventIndex index, Nanos now);
   void Hold(EventQueue* queue, EventIndex index, bool first);
 
@@ -86,7 +86,7 @@ class Gate {
   EventIndex head_ = 0;
   EventList wait_queue_;  // the events that wait behind head_
   Nanos busy_until_ = 0;
-  Nanos charged_ = 0;
+  Nanos cpu_charged_ = 0;
   Nanos paused_since_ = 0;
 };
 

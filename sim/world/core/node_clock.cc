@@ -6,11 +6,11 @@
 
 namespace wringer::sim {
 
-Nanos NodeClock::WhenMonotonic(Nanos monotonic, Nanos now) const {
+Nanos NodeClock::TrueTimeOfMonotonic(Nanos monotonic, Nanos now) const {
   if (monotonic <= MonotonicAt(now)) return now;
   if (frozen_ || monotonic == kNever) return kNever;
   const __int128 wide = static_cast<__int128>(monotonic) - kMonotonicAtBoot +
-                        boot_ - anchor_reading_;
+                        boot_reading_ - anchor_reading_;
   WR_CHECK(wide >= 0);
   if (wide > kNever) return kNever;
   // The smallest t with floor(t * rate / 1e9) >= ahead is ahead * 1e9 / rate,
@@ -22,7 +22,7 @@ Nanos NodeClock::WhenMonotonic(Nanos monotonic, Nanos now) const {
       drift_ppb_ >= 0
           ? __int128{ahead} - MulDiv(ahead, std::uint64_t(drift_ppb_), rate)
           : __int128{ahead} + MulDivUp(ahead, std::uint64_t(-drift_ppb_), rate);
-  const __int128 when = elapsed + anchor_true_;
+  const __int128 when = elapsed + anchor_true_time_;
   return when >= kNever ? kNever : std::max(now, static_cast<Nanos>(when));
 }
 
@@ -30,7 +30,7 @@ void NodeClock::SetDrift(std::int64_t ppb, Nanos now) {
   WR_CHECK(ppb >= -kDriftPpbMax);
   WR_CHECK(ppb <= kDriftPpbMax);
   anchor_reading_ = UnfrozenReadingAt(now);
-  anchor_true_ = now;
+  anchor_true_time_ = now;
   drift_ppb_ = ppb;
   frozen_or_drifting_ = frozen_ || drift_ppb_ != 0;
 }

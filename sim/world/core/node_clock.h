@@ -28,11 +28,12 @@ inline constexpr Nanos kWallEpoch = 1'704'067'200 * kSecond;
 inline constexpr Nanos kMonotonicAtBoot = kSecond;
 
 class NodeClock {
+  // 50% fast or slow.
  public:
-  static constexpr std::int64_t kDriftPpbMax = 500'000'000;  // 50% fast or slow
+  static constexpr std::int64_t kDriftPpbMax = 500'000'000;
 
   Nanos MonotonicAt(Nanos now) const {
-    return ReadingAt(now) - boot_ + kMonotonicAtBoot;
+    return ReadingAt(now) - boot_reading_ + kMonotonicAtBoot;
   }
   Nanos WallAt(Nanos now) const {
     return kWallEpoch + ReadingAt(now) + wall_offset_;
@@ -41,32 +42,32 @@ class NodeClock {
   // division.
   env::Instant At(Nanos now) const {
     const Nanos reading = ReadingAt(now);
-    return {.monotonic = reading - boot_ + kMonotonicAtBoot,
+    return {.monotonic = reading - boot_reading_ + kMonotonicAtBoot,
             .wall = kWallEpoch + reading + wall_offset_};
   }
-  // After() returns the moment `d` from now, in the node's time and in true
-  // time. REQUIRES: d >= 0.
+  // DeadlineAfter() returns the moment `d` from now, in the node's time and in
+  // true time. REQUIRES: d >= 0.
   struct TimerDeadline {
     Nanos deadline;  // on the monotonic clock
     Nanos at;        // true time; kNever while the clock is frozen
   };
-  TimerDeadline After(Nanos d, Nanos now) const {
+  TimerDeadline DeadlineAfter(Nanos d, Nanos now) const {
     WR_CHECK(d >= 0);
     if (!frozen_or_drifting_ && d <= kMaxWithoutOverflow) [[likely]] {
-      const Nanos monotonic =
-          anchor_reading_ + (now - anchor_true_) - boot_ + kMonotonicAtBoot;
+      const Nanos monotonic = anchor_reading_ + (now - anchor_true_time_) -
+                              boot_reading_ + kMonotonicAtBoot;
       return {monotonic + d, now + d};
     }
     const Nanos monotonic = MonotonicAt(now);
     const Nanos deadline = d > kNever - monotonic ? kNever : monotonic + d;
-    return {deadline, WhenMonotonic(deadline, now)};
+    return {deadline, TrueTimeOfMonotonic(deadline, now)};
   }
   // The first true time, not before `now`, at which the monotonic clock shows
   // `monotonic` or more; kNever if the clock is frozen before that.
-  Nanos WhenMonotonic(Nanos monotonic, Nanos now) const;
+  Nanos TrueTimeOfMonotonic(Nanos monotonic, Nanos now) const;
 
   // Restarts the monotonic clock.
-  void Boot(Nanos now) { boot_ = ReadingAt(now); }
+  void Boot(Nanos now) { boot_reading_ = ReadingAt(now); }
   // REQUIRES: |ppb| <= kDriftPpbMax.
   void SetDrift(std::int64_t ppb, Nanos now);
   void Freeze(Nanos now);
@@ -86,7 +87,7 @@ class NodeClock {
     return frozen_ ? frozen_reading_ : UnfrozenReadingAt(now);
   }
   Nanos UnfrozenReadingAt(Nanos now) const {
-    const Nanos elapsed = now - anchor_true_;
+    const Nanos elapsed = now - anchor_true_time_;
     if (drift_ppb_ == 0) [[likely]] {
       return anchor_reading_ + elapsed;
     }
@@ -102,10 +103,10 @@ class NodeClock {
     return static_cast<Nanos>(n / kBillion - (n % kBillion < 0));
   }
 
-  Nanos anchor_true_ = 0;
+  Nanos anchor_true_time_ = 0;
   Nanos anchor_reading_ = 0;
   std::int64_t drift_ppb_ = 0;
-  Nanos boot_ = 0;  // reading at the last boot
+  Nanos boot_reading_ = 0;  // reading at the last boot
   Nanos wall_offset_ = 0;
   Nanos frozen_reading_ = 0;
   bool frozen_ = false;

@@ -10,18 +10,18 @@ namespace wringer::sim {
 
 std::uint32_t NodeFibers::Find(env::FiberId id) const {
   const std::uint32_t slot = SlotOf(id);
-  if (slot == 0 || slot >= end_) return 0;
+  if (slot == 0 || slot >= slot_count_) return 0;
   const Slot& entry = slots_.data()[slot];
   const bool same = entry.fiber != nullptr && entry.ordinal == OrdinalOf(id);
   return same ? slot : 0;
 }
 
 env::FiberId NodeFibers::Spawn(Slice name, fiber::FiberBody body) {
-  std::uint32_t slot = free_;
+  std::uint32_t slot = free_list_;
   if (slot != 0) {
-    free_ = slots_[slot].next_free;
+    free_list_ = slots_[slot].next_free;
   } else {
-    slot = end_++;
+    slot = slot_count_++;
     WR_CHECK(slot < kFibersMax);
     slots_.emplace_back();
   }
@@ -32,8 +32,8 @@ env::FiberId NodeFibers::Spawn(Slice name, fiber::FiberBody body) {
   entry.fiber = pool_->Create(std::move(body), this, id.value());
   entry.ordinal = ordinal;
   entry.name.assign(name.data(), name.size());
-  ++live_;
-  SetWaitState(entry.fiber, Wait::kRunnable);
+  ++live_count_;
+  SetWaitState(entry.fiber, WaitState::kRunnable);
   ScheduleWake(entry.fiber, node_->world()->now(), EventKind::kFiber, ordinal);
   return id;
 }
@@ -57,9 +57,9 @@ void NodeFibers::Destroy(fiber::Fiber* fiber) {
   const std::uint32_t slot = SlotOf(env::FiberId{fiber->tag()});
   Slot& entry = slots_[slot];
   entry.fiber = nullptr;
-  entry.next_free = free_;
-  free_ = slot;
-  --live_;
+  entry.next_free = free_list_;
+  free_list_ = slot;
+  --live_count_;
   pool_->Destroy(fiber);
 }
 
@@ -67,8 +67,8 @@ void NodeFibers::Unpark(env::FiberId id) {
   const std::uint32_t slot = Find(id);
   if (slot == 0) return;
   fiber::Fiber* fiber = slots_[slot].fiber;
-  if (WaitOf(*fiber) != Wait::kParked) return;
-  SetWaitState(fiber, Wait::kRunnable);
+  if (WaitStateOf(*fiber) != WaitState::kParked) return;
+  SetWaitState(fiber, WaitState::kRunnable);
   ScheduleWake(fiber, node_->world()->now(), EventKind::kFiber, OrdinalOf(id));
 }
 
@@ -76,7 +76,7 @@ void NodeFibers::Unpark(env::FiberId id) {
 void NodeFibers::UnwindAll() {
   WR_CHECK(pool_->current() == nullptr);
   std::vector<fiber::Fiber*> fibers;
-  fibers.reserve(live_);
+  fibers.reserve(live_count_);
   for (const Slot& entry : slots_) {
     if (entry.fiber != nullptr) fibers.push_back(entry.fiber);
   }
@@ -89,7 +89,7 @@ void NodeFibers::UnwindAll() {
     fiber->Unwind();
     Destroy(fiber);
   }
-  WR_CHECK(live_ == 0);
+  WR_CHECK(live_count_ == 0);
 }
 
 Slice NodeFibers::NameOf(env::FiberId id) const {
@@ -99,14 +99,14 @@ Slice NodeFibers::NameOf(env::FiberId id) const {
 
 Slice NodeFibers::WaitText(const fiber::Fiber& fiber) const {
   if (&fiber == pool_->current()) return "running";
-  switch (WaitOf(fiber)) {
-    case Wait::kRunnable:
+  switch (WaitStateOf(fiber)) {
+    case WaitState::kRunnable:
       break;
-    case Wait::kParked:
+    case WaitState::kParked:
       return "parked";
-    case Wait::kAsleep:
+    case WaitState::kAsleep:
       return "asleep";
-    case Wait::kBlocked:
+    case WaitState::kBlocked:
       return "blocked";
   }
   return "runnable";
@@ -114,14 +114,14 @@ Slice NodeFibers::WaitText(const fiber::Fiber& fiber) const {
 
 std::vector<FiberInfo> NodeFibers::List() const {
   std::vector<FiberInfo> list;
-  list.reserve(live_);
+  list.reserve(live_count_);
   for (const Slot& entry : slots_) {
     const fiber::Fiber* fiber = entry.fiber;
     if (fiber == nullptr) continue;
     list.push_back({.id = env::FiberId{fiber->tag()},
                     .name = entry.name,
-                    .parked = WaitOf(*fiber) == Wait::kParked,
-                    .waits = WaitText(*fiber),
+                    .parked = WaitStateOf(*fiber) == WaitState::kParked,
+                    .wait_state = WaitText(*fiber),
                     .context = fiber->context()});
   }
   std::sort(list.begin(), list.end(),

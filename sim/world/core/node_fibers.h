@@ -25,7 +25,7 @@ struct FiberInfo {
   env::FiberId id;
   std::string name;
   bool parked = false;
-  Slice waits{};                  // "parked", "asleep", "blocked", ...
+  Slice wait_state{};             // "parked", "asleep", "blocked", ...
   const void* context = nullptr;  // see Fiber::context
 };
 
@@ -44,18 +44,18 @@ class NodeFibers {
   // Park, Sleep and BlockUntil suspend the calling fiber. REQUIRES: current()
   // != null. They are inline because the processor mispredicts every return
   // after a switch of stacks (fiber.h).
-  void Park() { Suspend(current(), Wait::kParked); }
+  void Park() { Suspend(current(), WaitState::kParked); }
   // REQUIRES: the caller has armed a timer that will wake the fiber.
-  void Sleep() { Suspend(current(), Wait::kAsleep); }
+  void Sleep() { Suspend(current(), WaitState::kAsleep); }
   void BlockUntil(Nanos at, EventKind kind, std::uint64_t op) {
     ScheduleWake(current(), at, kind, op);
-    Suspend(current(), Wait::kBlocked);
+    Suspend(current(), WaitState::kBlocked);
   }
 
   // Runs a waiting fiber until it waits again or ends. Call it on the event
   // loop's stack only.
   static void Resume(fiber::Fiber* fiber) {
-    WR_CHECK(WaitOf(*fiber) != Wait::kParked);
+    WR_CHECK(WaitStateOf(*fiber) != WaitState::kParked);
     fiber->Resume();
     if (fiber->done()) [[unlikely]] {
       static_cast<NodeFibers*>(fiber->owner())->Destroy(fiber);
@@ -77,7 +77,7 @@ class NodeFibers {
   }
   // Returns an empty name if the fiber has ended.
   Slice NameOf(env::FiberId id) const;
-  std::size_t live() const { return live_; }
+  std::size_t live_count() const { return live_count_; }
   std::vector<FiberInfo> List() const;  // sorted by id
 
   // Number of a fiber, counted over all incarnations of the node. It is the
@@ -87,8 +87,8 @@ class NodeFibers {
   }
 
  private:
-  // How a fiber waits. Stored in Fiber::note().
-  enum class Wait : std::uint8_t {
+  // How a fiber waits. Stored in Fiber::owner_state().
+  enum class WaitState : std::uint8_t {
     kRunnable,  // does not wait: an event runs it at this instant
     kParked,
     kAsleep,
@@ -101,9 +101,11 @@ class NodeFibers {
     std::string name;
   };
 
-  static Wait WaitOf(const fiber::Fiber& fiber) { return Wait(fiber.note()); }
-  static void SetWaitState(fiber::Fiber* fiber, Wait wait) {
-    fiber->set_note(std::uint8_t(wait));
+  static WaitState WaitStateOf(const fiber::Fiber& fiber) {
+    return WaitState(fiber.owner_state());
+  }
+  static void SetWaitState(fiber::Fiber* fiber, WaitState wait) {
+    fiber->set_owner_state(std::uint8_t(wait));
   }
   Slice WaitText(const fiber::Fiber& fiber) const;
 
@@ -115,7 +117,7 @@ class NodeFibers {
   std::uint32_t Find(env::FiberId id) const;
   void ScheduleWake(fiber::Fiber* fiber, Nanos at, EventKind kind,
                     std::uint64_t op);
-  static void Suspend(fiber::Fiber* fiber, Wait wait) {
+  static void Suspend(fiber::Fiber* fiber, WaitState wait) {
     SetWaitState(fiber, wait);
     fiber->Suspend();
   }
@@ -123,10 +125,10 @@ class NodeFibers {
 
   NodeRuntime* node_;
   fiber::FiberPool* pool_;
-  std::vector<Slot> slots_{1};  // 0 is no fiber
-  std::uint32_t end_ = 1;       // == slots_.size()
-  std::uint32_t free_ = 0;
-  std::size_t live_ = 0;
+  std::vector<Slot> slots_{1};    // 0 is no fiber
+  std::uint32_t slot_count_ = 1;  // == slots_.size()
+  std::uint32_t free_list_ = 0;
+  std::size_t live_count_ = 0;
   std::uint64_t last_ordinal_ = 0;
 };
 

@@ -52,7 +52,7 @@ void NodeRuntime::Detach() {
 
 void NodeRuntime::Boot() {
   WR_CHECK(!alive());
-  WR_CHECK(fibers_.live() == 0);
+  WR_CHECK(fibers_.live_count() == 0);
   gate_.Open(TrueNow());
   clock_.Boot(TrueNow());
   refused_waits_ = 0;
@@ -73,7 +73,7 @@ void NodeRuntime::UnwindFibers() {
 
 void NodeRuntime::CheckNothingLeft() {
   WR_CHECK(!alive());
-  WR_CHECK(fibers_.live() == 0);
+  WR_CHECK(fibers_.live_count() == 0);
   WR_CHECK(world_->CountEventsOf(*this) == 0);
 }
 

@@ -41,7 +41,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   }
   // env::Env::entropy of this incarnation.
   std::uint64_t Entropy() const {
-    return RandomKey(world_->seed(), Purpose("entropy"), id_.value(),
+    return RandomKey(world_->seed(), PurposeId("entropy"), id_.value(),
                      incarnation().value());
   }
   bool alive() const { return gate_.open(); }
@@ -99,7 +99,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   Nanos busy_until() const { return std::max(gate_.busy_until(), TrueNow()); }
   // The time that the CPU has worked so far.
   Nanos cpu_time() const {
-    return gate_.charged() - (busy_until() - TrueNow());
+    return gate_.cpu_charged() - (busy_until() - TrueNow());
   }
   // Simulates a slow CPU: scales the cost of every later Charge (100 = normal).
   void SetCpuFactor(std::uint32_t percent);
@@ -138,7 +138,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   // The true time at which the monotonic clock will show `deadline`; kNever if
   // the clock is frozen.
   Nanos TrueTimeOf(Nanos deadline) const {
-    return clock_.WhenMonotonic(deadline, TrueNow());
+    return clock_.TrueTimeOfMonotonic(deadline, TrueNow());
   }
   // True if the caller may wait. On a fenced node it returns false, or ends the
   // fiber. On a living node it aborts if the caller is not one of its fibers.

@@ -21,9 +21,9 @@ class NodeTable {
 
   // Returns null if no node has this id.
   NodeRuntime* Find(NodeId id) const {
-    const std::size_t page = id.value() / kPage;
+    const std::size_t page = id.value() / kNodesPerPage;
     if (page >= pages_.size() || pages_[page] == nullptr) return nullptr;
-    return (*pages_[page])[id.value() % kPage];
+    return (*pages_[page])[id.value() % kNodesPerPage];
   }
 
   // Registers a node, or removes it if `node` is null. REQUIRES: the id is free
@@ -31,10 +31,10 @@ class NodeTable {
   void Set(NodeId id, NodeRuntime* node) {
     WR_CHECK(id != kNoNode);
     WR_CHECK(id.value() < kNodeIdMax);
-    const std::size_t page = id.value() / kPage;
+    const std::size_t page = id.value() / kNodesPerPage;
     if (page >= pages_.size()) pages_.resize(page + 1);
     if (pages_[page] == nullptr) pages_[page] = std::make_unique<Page>();
-    NodeRuntime*& entry = (*pages_[page])[id.value() % kPage];
+    NodeRuntime*& entry = (*pages_[page])[id.value() % kNodesPerPage];
     WR_CHECK((entry == nullptr) != (node == nullptr));
     entry = node;
   }
@@ -52,8 +52,8 @@ class NodeTable {
   }
 
  private:
-  static constexpr std::uint32_t kPage = 64;
-  using Page = std::array<NodeRuntime*, kPage>;
+  static constexpr std::uint32_t kNodesPerPage = 64;
+  using Page = std::array<NodeRuntime*, kNodesPerPage>;
   std::vector<std::unique_ptr<Page>> pages_;
 };
 

@@ -11,7 +11,8 @@ env::TimerId NodeTimers::Arm(Nanos d, env::TimerTarget* target,
                              std::uint64_t cookie) {
   WR_CHECK(target != nullptr);
   World* world = node_->world_;
-  const NodeClock::TimerDeadline when = node_->clock_.After(d, world->now());
+  const NodeClock::TimerDeadline when =
+      node_->clock_.DeadlineAfter(d, world->now());
   const EventId event = world->Schedule({.at = when.at,
                                          .kind = EventKind::kTimer,
                                          .node = node_->id_,
@@ -26,7 +27,8 @@ env::TimerId NodeTimers::Arm(Nanos d, env::TimerTarget* target,
 
 void NodeTimers::ArmWakeUp(Nanos d, fiber::Fiber* fiber) {
   World* world = node_->world_;
-  const NodeClock::TimerDeadline when = node_->clock_.After(d, world->now());
+  const NodeClock::TimerDeadline when =
+      node_->clock_.DeadlineAfter(d, world->now());
   ++last_ordinal_;
   world->Schedule({.at = when.at,
                    .kind = EventKind::kFiber,

@@ -14,7 +14,7 @@ static_assert(std::size_t(Component::kCount) <= 32);
 std::string TraceText(const TraceLine& line) {
   return absl::StrFormat("%s %-4s %-11s %s  %s", TimeText(line.at),
                          NodeName(line.node), ComponentName(line.component),
-                         line.word, line.detail);
+                         line.event_name, line.detail);
 }
 
 bool FindComponent(Slice name, Component* component) {
@@ -27,28 +27,28 @@ bool FindComponent(Slice name, Component* component) {
 }
 
 void NodeTrace::Log(Component component, Slice word, Slice detail) {
-  if (!on(component)) return;
+  if (!enabled(component)) return;
   hub_->sink_({.at = hub_->world_->scenario_now(),
                .node = node_,
                .component = component,
-               .word = word,
+               .event_name = word,
                .detail = detail});
 }
 
 NodeTrace* TraceHub::ForNode(NodeId node) {
-  for (const std::unique_ptr<NodeTrace>& trace : nodes_) {
+  for (const std::unique_ptr<NodeTrace>& trace : node_traces_) {
     if (trace->node_ == node) return trace.get();
   }
-  nodes_.push_back(std::unique_ptr<NodeTrace>(new NodeTrace(this, node)));
-  nodes_.back()->on_ = MaskFor(node);
-  return nodes_.back().get();
+  node_traces_.push_back(std::unique_ptr<NodeTrace>(new NodeTrace(this, node)));
+  node_traces_.back()->enabled_mask_ = MaskFor(node);
+  return node_traces_.back().get();
 }
 
 void TraceHub::Listen(TraceFilter filter, Sink sink) {
   filter_ = std::move(filter);
   sink_ = std::move(sink);
-  for (const std::unique_ptr<NodeTrace>& trace : nodes_) {
-    trace->on_ = MaskFor(trace->node_);
+  for (const std::unique_ptr<NodeTrace>& trace : node_traces_) {
+    trace->enabled_mask_ = MaskFor(trace->node_);
   }
 }
 

@@ -26,7 +26,7 @@ struct TraceLine {
   Nanos at = 0;
   NodeId node{};  // kNoNode: the world itself
   env::Component component = env::Component::kNode;
-  Slice word{};
+  Slice event_name{};
   Slice detail{};
   // True if the line is from the boot or preload before the scenario's clock
   // starts. `at` then counts from the boot.
@@ -83,7 +83,7 @@ class TraceHub {
   const World* world_;
   TraceFilter filter_;
   Sink sink_;
-  std::vector<std::unique_ptr<NodeTrace>> nodes_;
+  std::vector<std::unique_ptr<NodeTrace>> node_traces_;
 };
 
 }  // namespace wringer::sim

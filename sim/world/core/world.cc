@@ -13,14 +13,14 @@ namespace wringer::sim {
 
 World::World(const WorldOptions& options)
     : options_(options),
-      digest_(options.digest_mark_shift),
-      recorder_(options.flight_recorder_events),
-      fibers_({.reserve = options.stacks}) {}
+      digest_(options.checkpoint_shift),
+      flight_recorder_(options.flight_recorder_events),
+      fibers_({.slab_cache = options.stacks}) {}
 
 World::~World() {
   WR_CHECK(fibers_.current() == nullptr);
   for (NodeRuntime* node : nodes_.All()) node->Detach();
-  WR_CHECK(fibers_.live() == 0);
+  WR_CHECK(fibers_.live_count() == 0);
 }
 
 bool World::CancelWaitingEvent(EventIndex index) {
@@ -29,12 +29,12 @@ bool World::CancelWaitingEvent(EventIndex index) {
            event.state == EventState::kHeld);
   NodeRuntime* owner = nodes_.Find(event.node);
   WR_CHECK(owner != nullptr);
-  owner->gate_.Leave(&queue_, index, now_);
+  owner->gate_.RemoveFromLine(&queue_, index, now_);
   queue_.Free(index);
   return true;
 }
 
-void World::OnDropped(EventFn fn, EventFn dropped) {
+void World::AddDropHook(EventFn fn, EventFn dropped) {
   WR_CHECK(fn != nullptr);
   drop_hooks_.push_back({fn, dropped});
 }
@@ -46,7 +46,7 @@ void World::OnDropped(EventFn fn, EventFn dropped) {
   const Event& event = queue_.at(index);
   ++events_run_;
   digest_.Fold(event, events_run_);
-  recorder_.Record(event, events_run_);
+  flight_recorder_.Record(event, events_run_);
   const EventFn fn = event.fn;
   void* const object = event.object;
   const std::uint64_t arg = event.arg;
@@ -82,11 +82,11 @@ void World::OnDropped(EventFn fn, EventFn dropped) {
     }
   }
   Run(index);
-  if (owner != nullptr) owner->gate_.Next(&queue_, now_);
+  if (owner != nullptr) owner->gate_.AdvanceLine(&queue_, now_);
 }
 
 void World::NotifyObservers() {
-  const EventRecord record = recorder_.At(events_run_);
+  const EventRecord record = flight_recorder_.At(events_run_);
   for (WorldObserver* observer : observers_) observer->AfterEvent(record);
 }
 
@@ -119,7 +119,7 @@ StopReason World::RunUntil(Nanos deadline, std::uint64_t events) {
     const EventIndex index = queue_.PopUntil(last);
     if (index == 0) {
       if (queue_.idle()) {
-        return WorkPending() ? StopReason::kDeadlock : StopReason::kQuiet;
+        return WorkPending() ? StopReason::kDeadlock : StopReason::kIdle;
       }
       now_ = deadline;
       return StopReason::kDeadline;
@@ -150,7 +150,7 @@ void World::Drop(EventIndex index) {
   queue_.Free(index);
   for (const DropHook& hook : drop_hooks_) {
     if (hook.fn != event.fn) continue;
-    if (hook.dropped != nullptr) hook.dropped(event.object, event.arg);
+    if (hook.on_dropped != nullptr) hook.on_dropped(event.object, event.arg);
     return;
   }
 }
@@ -184,7 +184,7 @@ bool World::WorkPending() const {
   // Any remaining event waits for a paused node or for a frozen clock.
   if (queue_.size() > 0) return true;
   for (const NodeRuntime* node : nodes_.All()) {
-    if (node->fibers_.live() > 0) return true;
+    if (node->fibers_.live_count() > 0) return true;
   }
   return false;
 }

@@ -37,7 +37,7 @@ namespace wringer::sim {
 // Why the loop stopped.
 enum class StopReason : std::uint8_t {
   kDeadline,    // simulated time reached the deadline
-  kQuiet,       // no event can run, and no work is pending (set_work_pending)
+  kIdle,        // no event can run, and no work is pending (set_work_pending)
   kDeadlock,    // no event can run, yet work is pending: a finding
   kEventLimit,  // more events than allowed: inconclusive
   kStopped,     // RequestStop()
@@ -47,8 +47,8 @@ enum class StopReason : std::uint8_t {
 struct WorldOptions {
   std::uint64_t seed = 0;
   std::uint64_t max_events = ~std::uint64_t{0};
-  // The digest is saved as a DigestMark every 2^digest_mark_shift events.
-  int digest_mark_shift = 12;
+  // The digest is saved as a DigestCheckpoint every 2^checkpoint_shift events.
+  int checkpoint_shift = 12;
   // Events kept for the analysis of failures; a power of two. A failed check
   // prints the last 16. A large ring would evict other data from the CPU cache.
   std::size_t flight_recorder_events = 32;
@@ -105,7 +105,7 @@ class World : public RunContext {
   // because its node is down or has restarted. `dropped` gets the event's
   // object and arg, and frees what they own. It must schedule nothing. Not
   // called by Cancel.
-  void OnDropped(EventFn fn, EventFn dropped);
+  void AddDropHook(EventFn fn, EventFn dropped);
 
   // Runs events until simulated time `deadline` (inclusive) has been reached;
   // now() is then `deadline` unless the loop stopped for another reason. Runs
@@ -125,12 +125,12 @@ class World : public RunContext {
   std::uint64_t events_run() const { return events_run_; }
   std::uint64_t events_pending() const { return queue_.size(); }
   std::uint64_t digest() const { return digest_.value(); }
-  const std::vector<DigestMark>& digest_marks() const {
-    return digest_.marks();
+  const std::vector<DigestCheckpoint>& digest_checkpoints() const {
+    return digest_.checkpoints();
   }
   // The last events, oldest first.
   std::vector<EventRecord> flight_record() const {
-    return recorder_.Read(events_run_);
+    return flight_recorder_.Read(events_run_);
   }
 
   // Nodes register themselves. Returns null if no node has this id.
@@ -186,7 +186,7 @@ class World : public RunContext {
 
   struct DropHook {
     EventFn fn;
-    EventFn dropped;
+    EventFn on_dropped;
   };
 
   const WorldOptions options_;
@@ -198,7 +198,7 @@ class World : public RunContext {
   bool stop_requested_ = false;
   EventQueue queue_;
   EventDigest digest_;
-  FlightRecorder recorder_;
+  FlightRecorder flight_recorder_;
   NodeTable nodes_;
   fiber::FiberPool fibers_;
   std::vector<WorldObserver*> observers_;
@@ -219,20 +219,20 @@ class WorldScope {
  public:
   explicit WorldScope(World* world, NodeId node = kNoNode)
       : world_(world),
-        previous_run_(SetCurrentRun(world)),
+        previous_context_(SetCurrentRun(world)),
         previous_node_(world->current_node_) {
     world->current_node_ = node;
   }
   ~WorldScope() {
     world_->current_node_ = previous_node_;
-    SetCurrentRun(previous_run_);
+    SetCurrentRun(previous_context_);
   }
   WorldScope(const WorldScope&) = delete;
   WorldScope& operator=(const WorldScope&) = delete;
 
  private:
   World* world_;
-  RunContext* previous_run_;
+  RunContext* previous_context_;
   NodeId previous_node_;
 };
 

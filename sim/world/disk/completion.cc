@@ -13,34 +13,37 @@ void SimDisk::ApplyCompletionsSlowPath() {
   while (!in_flight_.empty()) {
     const auto first = std::min_element(
         in_flight_.begin(), in_flight_.end(),
-        [](const InFlight& a, const InFlight& b) { return a.done < b.done; });
-    if (first->done > at) return;
-    const InFlight request = *first;
+        [](const InFlightRequest& a, const InFlightRequest& b) {
+          return a.done_at < b.done_at;
+        });
+    if (first->done_at > at) return;
+    const InFlightRequest request = *first;
     in_flight_.erase(first);
     Complete(request);
     RedirtyRewrittenUnits(request);
   }
 }
 
-void SimDisk::Complete(const InFlight& request) {
+void SimDisk::Complete(const InFlightRequest& request) {
   ++completions_;
   Inode* file = tree_.Find(request.inode);
-  if (request.fate == InFlight::Fate::kFails) {
+  if (request.outcome == InFlightRequest::Outcome::kFails) {
     Inode* where = file != nullptr ? file : tree_.Find(request.directory);
     if (request.journal_fails) read_only_ = true;
     if (where != nullptr) CompleteFailed(*where, request);
     return;
   }
-  if (file != nullptr &&
-      (request.lose_write != IoFaultId() || request.misdirect != IoFaultId())) {
+  if (file != nullptr && (request.lost_write_fault != IoFaultId() ||
+                          request.misdirect_fault != IoFaultId())) {
     LoseOneWrite(*file, request);
   }
-  const bool lies = request.fate == InFlight::Fate::kFlushIgnored;
-  if (lies && request.flush) MarkSyncIgnored(request);
-  if (!request.flush || lies) {
+  const bool lies = request.outcome == InFlightRequest::Outcome::kFlushIgnored;
+  if (lies && request.flushes_device) MarkSyncIgnored(request);
+  if (!request.flushes_device || lies) {
     if (file != nullptr) MoveToDevice(*file, request);
-    for (NameUnit& unit : tree_.pending()) {
-      const bool taken = request.commit || unit.directory == request.directory;
+    for (NameUnit& unit : tree_.pending_units()) {
+      const bool taken =
+          request.commits_journal || unit.directory == request.directory;
       if (lies && taken && unit.seq <= request.upto) unit.at_device = true;
     }
     return;
@@ -48,14 +51,14 @@ void SimDisk::Complete(const InFlight& request) {
   if (file != nullptr) {
     Persist(*file, request.upto, request.low, request.high, true);
   }
-  if (request.commit) {
+  if (request.commits_journal) {
     CommitJournal(request.upto);
   } else if (options_.profile.syncs_own_names) {
     PersistOwnNames(request);
   } else if (!options_.profile.journal) {
     PersistNames(request);
   }
-  Destage(request.issued);
+  Destage(request.issued_at);
   tree_.MakeDurable([&](NameUnit& unit) {
     return unit.at_device && unit.seq <= request.upto;
   });
@@ -64,25 +67,26 @@ void SimDisk::Complete(const InFlight& request) {
 // Marks the units that the caller of an ignored sync believes to be durable.
 // Skips journal commits that the kernel started in the background, because no
 // caller waits for them.
-void SimDisk::MarkSyncIgnored(const InFlight& request) {
+void SimDisk::MarkSyncIgnored(const InFlightRequest& request) {
   Inode* file = tree_.Find(request.inode);
   if (file == nullptr && request.directory == InodeId()) return;
   ++stats_.syncs_ignored;
-  for (NameUnit& unit : tree_.pending()) {
-    const bool taken = request.commit || unit.directory == request.directory;
-    unit.promised |= taken && unit.seq <= request.upto;
+  for (NameUnit& unit : tree_.pending_units()) {
+    const bool taken =
+        request.commits_journal || unit.directory == request.directory;
+    unit.sync_ignored |= taken && unit.seq <= request.upto;
   }
   if (file == nullptr) return;
   for (FileUnit& unit : file->units) {
     if (unit.seq > request.upto) break;
-    unit.promised |=
+    unit.sync_ignored |=
         !unit.is_write() || unit.Overlaps(request.low, request.high);
   }
 }
 
 // Without a journal, a sync makes the attributes of the synced file or
 // directory durable, and also the names in a synced directory.
-void SimDisk::PersistNames(const InFlight& request) {
+void SimDisk::PersistNames(const InFlightRequest& request) {
   tree_.MakeDurable([&](NameUnit& unit) {
     if (unit.seq > request.upto) return false;
     if (unit.kind == NameUnit::Kind::kAttributes) {
@@ -106,7 +110,7 @@ void SimDisk::PersistNames(const InFlight& request) {
 // If a directory sync saves the removal of a subdirectory, it also saves the
 // renames out of that subdirectory: btrfs has logged them, or it commits
 // everything (btrfs_record_unlink_dir and btrfs_rmdir in Linux).
-void SimDisk::PersistOwnNames(const InFlight& request) {
+void SimDisk::PersistOwnNames(const InFlightRequest& request) {
   using Entry = std::pair<InodeId, std::string>;
   std::set<Entry> entries;
   std::set<InodeId> directories;
@@ -122,7 +126,7 @@ void SimDisk::PersistOwnNames(const InFlight& request) {
            (unit.kind == NameUnit::Kind::kAttributes &&
             unit.inode == request.directory);
   };
-  const std::vector<NameUnit>& pending = tree_.pending();
+  const std::vector<NameUnit>& pending = tree_.pending_units();
   for (auto unit = pending.rbegin(); unit != pending.rend(); ++unit) {
     const Entry to(unit->directory, unit->name);
     const Entry from(unit->from_directory, unit->from_name);
@@ -143,7 +147,7 @@ void SimDisk::PersistOwnNames(const InFlight& request) {
     if (unit->from_directory != InodeId()) entries.insert(from);
     for (const InodeId id : {unit->directory, unit->from_directory}) {
       const Inode* directory = tree_.Find(id);
-      if (directory != nullptr && directory->durable_names == 0) {
+      if (directory != nullptr && directory->durable_link_count == 0) {
         directories.insert(id);
       }
     }
@@ -200,7 +204,7 @@ void SimDisk::TruncateEarlierUnits(Inode& file, std::size_t n,
     }
     if (unit.end() <= size || unit.length == 0) continue;
     unit.length = size > unit.offset ? size - unit.offset : 0;
-    if (unit.before.size() > unit.length) unit.before.resize(unit.length);
+    if (unit.old_bytes.size() > unit.length) unit.old_bytes.resize(unit.length);
     if (unit.length > 0) continue;
     ForgetUnit(file, unit);
     unit.state = UnitState::kCached;  // ForgetUnit must not subtract it again
@@ -244,8 +248,8 @@ void SimDisk::RecountDirty(Inode& file, UnitSeq upto) {
   dirty_pages_ += file.dirty_pages;
 }
 
-void SimDisk::MoveToDevice(Inode& file, const InFlight& request) {
-  const bool lies = request.fate == InFlight::Fate::kFlushIgnored;
+void SimDisk::MoveToDevice(Inode& file, const InFlightRequest& request) {
+  const bool lies = request.outcome == InFlightRequest::Outcome::kFlushIgnored;
   if (device_.options().writes_are_durable() && !lies) {
     Persist(file, request.upto, request.low, request.high, false);
   }
@@ -256,13 +260,13 @@ void SimDisk::MoveToDevice(Inode& file, const InFlight& request) {
         unit.state == UnitState::kCached &&
         (!unit.is_write() || unit.Overlaps(request.low, request.high));
     if (unit.is_write() && !covered) {
-      growth_cached |= unit.extends && unit.state == UnitState::kCached;
+      growth_cached |= unit.extends_file && unit.state == UnitState::kCached;
     } else if (!unit.is_write() && !growth_cached) {
       unit.journaled = true;
     }
     if (!covered || (!unit.is_write() && !lies)) continue;
     unit.state = UnitState::kDevice;
-    unit.at = request.done;
+    unit.at = request.done_at;
     ++device_units_;
   }
   RecountDirty(file, request.upto);
@@ -289,7 +293,7 @@ void SimDisk::CommitSizes(Inode& file, UnitSeq upto) {
 }
 
 void SimDisk::CommitJournal(UnitSeq upto) {
-  for (const InodeId id : dirty_) {
+  for (const InodeId id : dirty_inodes_) {
     Inode* file = tree_.Find(id);
     if (file != nullptr && file->size_units > 0) CommitSizes(*file, upto);
   }
@@ -299,7 +303,7 @@ void SimDisk::CommitJournal(UnitSeq upto) {
 void SimDisk::SyncAll(UnitSeq upto) {
   ApplyCompletions();
   ++completions_;
-  for (const InodeId id : dirty_) {
+  for (const InodeId id : dirty_inodes_) {
     Inode* file = tree_.Find(id);
     if (file != nullptr) Persist(*file, upto, 0, kWholeFile, true);
   }
@@ -309,7 +313,7 @@ void SimDisk::SyncAll(UnitSeq upto) {
 // Makes the units durable that had reached the device's cache by `reached_by`.
 void SimDisk::Destage(Nanos reached_by) {
   if (device_units_ == 0) return;
-  for (const InodeId id : dirty_) {
+  for (const InodeId id : dirty_inodes_) {
     Inode* file = tree_.Find(id);
     if (file == nullptr) continue;
     PersistIf(*file, [reached_by](const FileUnit& unit) {

@@ -37,11 +37,12 @@ std::uint64_t OverwriteWithGarbage(const Random& draws, std::uint64_t low,
 }  // namespace
 
 bool SimDisk::InFlightAt(const Inode& file, const FileUnit& unit) const {
-  return std::any_of(
-      in_flight_.begin(), in_flight_.end(), [&](const InFlight& request) {
-        return request.inode == file.id && unit.seq <= request.upto &&
-               unit.Overlaps(request.low, request.high);
-      });
+  return std::any_of(in_flight_.begin(), in_flight_.end(),
+                     [&](const InFlightRequest& request) {
+                       return request.inode == file.id &&
+                              unit.seq <= request.upto &&
+                              unit.Overlaps(request.low, request.high);
+                     });
 }
 
 // ------------------------------------------------------------------ expand
@@ -81,7 +82,7 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
     CrashUnit u;
     u.seq = unit.seq;
     u.inode = file.id;
-    u.lost = unit.state == UnitState::kLost;
+    u.write_back_failed = unit.state == UnitState::kLost;
     u.must_survive = kind == CrashKind::kOs && unit.state == UnitState::kDevice;
     if (!unit.is_write()) {
       u.kind = unit.kind == FileUnit::Kind::kExtend ? Kind::kExtend
@@ -92,7 +93,7 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
       out->push_back(u);
       continue;
     }
-    u.extends = unit.extends;
+    u.extends_file = unit.extends_file;
     u.direct = unit.direct;
     u.in_flight = InFlightAt(file, unit);
     if (unit.atomic) {
@@ -100,7 +101,7 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
       u.low = unit.offset;
       u.high = unit.end();
       u.sector = tear == 0 ? 0 : u.low / tear;
-      u.more_sectors = tear == 0 ? 0 : (u.high - 1) / tear - u.sector;
+      u.extra_sectors = tear == 0 ? 0 : (u.high - 1) / tear - u.sector;
       u.truncated_by = FindTruncation(cuts, unit.seq, u.low);
       out->push_back(u);
       continue;
@@ -117,11 +118,11 @@ void SimDisk::ExpandFile(const Inode& file, CrashKind kind,
 
 std::vector<CrashUnit> SimDisk::ExpandUnits(CrashKind kind) const {
   std::vector<CrashUnit> out;
-  for (const InodeId id : dirty_) {
+  for (const InodeId id : dirty_inodes_) {
     const Inode* file = tree_.Find(id);
     if (file != nullptr) ExpandFile(*file, kind, &out);
   }
-  for (const NameUnit& unit : tree_.pending()) {
+  for (const NameUnit& unit : tree_.pending_units()) {
     CrashUnit u;
     u.kind = Kind::kName;
     u.seq = unit.seq;
@@ -143,10 +144,10 @@ void SimDisk::Undo(const FileUnit& unit, std::uint64_t low, std::uint64_t high,
   high = std::min(
       {high, unit.is_write() ? unit.end() : unit.length, bytes->size()});
   if (low >= high) return;
-  const std::uint64_t known = unit.offset + unit.before.size();
+  const std::uint64_t known = unit.offset + unit.old_bytes.size();
   if (low < known) {
     const std::uint64_t n = std::min(high, known) - low;
-    bytes->Write(low, Slice(unit.before).substr(low - unit.offset, n));
+    bytes->Write(low, Slice(unit.old_bytes).substr(low - unit.offset, n));
   }
   bytes->Zero(std::max(low, known), high);
 }
@@ -208,7 +209,7 @@ class FileCrash {
       return;
     }
     ++report_.units_lost;
-    if (unit.promised) ++report_.lost_after_ignored_sync;
+    if (unit.sync_ignored) ++report_.lost_after_ignored_sync;
     if (unit.kind == FileUnit::Kind::kExtend) return;
     if (bytes_.size() < unit.length) bytes_.Resize(unit.length);
     undo_(unit, unit.offset, cut_, &bytes_);
@@ -231,7 +232,7 @@ class FileCrash {
       if (u->high == unit.end()) break;
     }
     report_.units_lost += lost;
-    if (unit.promised) report_.lost_after_ignored_sync += lost;
+    if (unit.sync_ignored) report_.lost_after_ignored_sync += lost;
     if (lost == 0 || kept == 0) return;
     ++report_.writes_torn;
     report_.sectors_torn += lost;
@@ -266,8 +267,8 @@ FileLoss LossOfFile(InodeId inode, const std::string& path,
 CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
   CrashReport report;
   report.units = units.size();
-  std::sort(dirty_.begin(), dirty_.end());
-  for (const InodeId id : dirty_) {
+  std::sort(dirty_inodes_.begin(), dirty_inodes_.end());
+  for (const InodeId id : dirty_inodes_) {
     Inode* file = tree_.Find(id);
     if (file == nullptr || file->units.empty()) continue;
     const std::uint64_t before = report.units_lost;
@@ -291,7 +292,7 @@ CrashReport SimDisk::ApplyCrash(CrashKind kind, std::vector<CrashUnit> units) {
     const bool kept =
         std::binary_search(kept_names.begin(), kept_names.end(), unit.seq);
     if (!kept) report.files.push_back(tree_.Find(unit.inode)->path);
-    if (!kept && unit.promised) ++report.lost_after_ignored_sync;
+    if (!kept && unit.sync_ignored) ++report.lost_after_ignored_sync;
     return kept;
   });
   std::sort(report.files.begin(), report.files.end());
@@ -310,10 +311,10 @@ void SimDisk::TearInFlight(const std::vector<CrashUnit>& units,
                            CrashReport* report) {
   const bool knobs = options_.torn_garbage_ppm > 0 || options_.neighbour_damage;
   if (!knobs && !options_.profile.stale_tail) return;
-  const Random chance(options_.seed, Purpose("disk.crash.ruin"), options_.disk,
-                      crashes_);
-  const Random bytes(options_.seed, Purpose("disk.crash.garbage"),
-                     options_.disk, crashes_);
+  const Random chance(options_.seed, PurposeId("disk.crash.ruin"),
+                      options_.disk_id, crashes_);
+  const Random bytes(options_.seed, PurposeId("disk.crash.garbage"),
+                     options_.disk_id, crashes_);
   const std::uint64_t physical = options_.device.physical_sector;
   std::set<std::pair<InodeId, std::uint64_t>> held;
   for (const CrashUnit& u : units) {
@@ -337,8 +338,8 @@ void SimDisk::TearInFlight(const std::vector<CrashUnit>& units,
       report->sectors_corrupted +=
           OverwriteWithGarbage(bytes, u.high, end, &file->bytes);
     }
-    if (options_.profile.stale_tail && u.extends && !u.kept && !u.in_flight &&
-        coin && !held.contains({u.inode, u.sector})) {
+    if (options_.profile.stale_tail && u.extends_file && !u.kept &&
+        !u.in_flight && coin && !held.contains({u.inode, u.sector})) {
       const std::uint64_t low = std::max(u.low, file->durable_size);
       report->sectors_corrupted +=
           OverwriteWithGarbage(bytes, low, u.high, &file->bytes);
@@ -351,10 +352,12 @@ CrashReport SimDisk::Crash(CrashKind kind, const CrashOptions& options) {
   ++crashes_;
   std::vector<CrashUnit> units = ExpandUnits(kind);
   const std::uint64_t key =
-      options.key != 0 ? RandomKey(options.key, Purpose("disk.crash"))
-                       : RandomKey(options_.seed, Purpose("disk.crash"),
-                                   options_.disk, crashes_);
-  const std::uint32_t keep_ppm = Choose(options_.profile, options, key, &units);
+      options.random_key != 0
+          ? RandomKey(options.random_key, PurposeId("disk.crash"))
+          : RandomKey(options_.seed, PurposeId("disk.crash"), options_.disk_id,
+                      crashes_);
+  const std::uint32_t keep_ppm =
+      ChooseSurvivors(options_.profile, options, key, &units);
   CrashReport report = ApplyCrash(kind, std::move(units));
   report.keep_ppm = keep_ppm;
   return report;

@@ -13,7 +13,7 @@ namespace {
 
 using Kind = CrashUnit::Kind;
 
-bool IsSize(const CrashUnit& u) {
+bool IsSizeChange(const CrashUnit& u) {
   return u.kind == Kind::kExtend || u.kind == Kind::kTruncate;
 }
 
@@ -23,8 +23,8 @@ bool TruncatedBefore(const CrashUnit& a, UnitSeq seq) {
 }
 
 bool ShareSector(const CrashUnit& a, const CrashUnit& b) {
-  return a.sector <= b.sector + b.more_sectors &&
-         b.sector <= a.sector + a.more_sectors;
+  return a.sector <= b.sector + b.extra_sectors &&
+         b.sector <= a.sector + a.extra_sectors;
 }
 
 // The first byte of the last page of a file that has the size of `extend`.
@@ -35,7 +35,7 @@ std::uint64_t LastPageStart(const CrashUnit& extend) {
 // A later size waits for `data` if its last page starts below this offset.
 std::uint64_t SizeDependencyLimit(const DiskProfile& profile,
                                   const CrashUnit& data) {
-  if (!data.extends) return 0;
+  if (!data.extends_file) return 0;
   if (data.direct && profile.delayed_size) {
     return std::numeric_limits<std::uint64_t>::max();
   }
@@ -54,7 +54,7 @@ bool MayPersistBeforeEarlierGrowth(const DiskProfile& profile,
 bool PrecedesInFile(const DiskProfile& profile, const CrashUnit& a,
                     const CrashUnit& b) {
   if (a.kind == Kind::kTruncate) {
-    return IsSize(b) || b.high > a.low;
+    return IsSizeChange(b) || b.high > a.low;
   }
   if (a.kind == Kind::kData && b.kind == Kind::kData) {
     return ShareSector(a, b) && !TruncatedBefore(a, b.seq);
@@ -63,7 +63,7 @@ bool PrecedesInFile(const DiskProfile& profile, const CrashUnit& a,
     return b.kind == Kind::kExtend && !TruncatedBefore(a, b.seq) &&
            SizeDependencyLimit(profile, a) > LastPageStart(b);
   }
-  return profile.journal && IsSize(b) &&
+  return profile.journal && IsSizeChange(b) &&
          !MayPersistBeforeEarlierGrowth(profile, b);
 }
 
@@ -95,7 +95,7 @@ struct SectorState {
 using SectorKey = std::pair<std::uint32_t, std::uint64_t>;
 template <typename Visit>
 void ForEachSector(const CrashUnit& u, Visit visit) {
-  for (std::uint64_t i = 0; i <= u.more_sectors; ++i) {
+  for (std::uint64_t i = 0; i <= u.extra_sectors; ++i) {
     visit(SectorKey(u.inode.value(), u.sector + i));
   }
 }
@@ -109,7 +109,7 @@ class DropPass {
 
   void Run() {
     for (CrashUnit& u : units_) {
-      if (u.lost) {
+      if (u.write_back_failed) {
         u.kept = false;
         continue;
       }
@@ -161,7 +161,7 @@ class DropPass {
     }
     FileState& file = files_[u.inode.value()];
     if (u.kind == Kind::kData) {
-      if (!u.extends) return;
+      if (!u.extends_file) return;
       std::uint64_t& end = file.dropped_growth[u.truncated_by];
       end = std::max(end, SizeDependencyLimit(profile_, u));
       return;
@@ -192,7 +192,7 @@ class KeepPredecessorsPass {
 
   void Run() {
     for (auto u = units_.rbegin(); u != units_.rend(); ++u) {
-      if (u->lost) continue;
+      if (u->write_back_failed) continue;
       u->kept = u->kept || Needed(*u);
       if (u->kept) Require(*u);
     }
@@ -279,7 +279,8 @@ bool MustPrecede(const DiskProfile& profile, const CrashUnit& a,
   const bool same_file = !a_name && !b_name && a.inode == b.inode;
   if (a.seq >= b.seq) return false;
   if (same_file && PrecedesInFile(profile, a, b)) return true;
-  const bool metadata = (a_name || IsSize(a)) && (b_name || IsSize(b));
+  const bool metadata =
+      (a_name || IsSizeChange(a)) && (b_name || IsSizeChange(b));
   return profile.journal && metadata && !a.awaits_journal;
 }
 
@@ -288,9 +289,10 @@ void DropUnitsWithoutPredecessors(const DiskProfile& profile,
   DropPass(profile, units).Run();
 }
 
-std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
-                     std::uint64_t key, std::vector<CrashUnit>* units) {
-  RandomDraw crash = Random(key, Purpose("disk.crash.style")).At(0);
+std::uint32_t ChooseSurvivors(const DiskProfile& profile,
+                              const CrashOptions& options, std::uint64_t key,
+                              std::vector<CrashUnit>* units) {
+  RandomDraw crash = Random(key, PurposeId("disk.crash.style")).At(0);
   const std::uint32_t drawn_ppm = DrawKeepPpm(&crash);
   const std::uint32_t keep_ppm =
       options.keep_ppm < 0 ? drawn_ppm
@@ -298,8 +300,8 @@ std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
   const bool grow = crash.Chance(500'000);
   const std::uint32_t cut_ppm = DrawWriteBackStopPpm(&crash);
 
-  const Random cut(key, Purpose("disk.crash.cut"));
-  const Random keep(key, Purpose("disk.crash.keep"));
+  const Random cut(key, PurposeId("disk.crash.cut"));
+  const Random keep(key, PurposeId("disk.crash.keep"));
   bool reached = true;
   UnitSeq last = 0;
   for (CrashUnit& u : *units) {
@@ -307,7 +309,7 @@ std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
     last = u.seq;
     if (cut.At(u.seq).Chance(cut_ppm)) reached = keep_ppm == 1'000'000;
     const bool wish = reached && keep.At(u.seq).Chance(keep_ppm);
-    u.kept = (wish || u.must_survive) && !u.lost;
+    u.kept = (wish || u.must_survive) && !u.write_back_failed;
   }
   if (grow) KeepPredecessorsPass(profile, units).Run();
   DropUnitsWithoutPredecessors(profile, units);

@@ -4,8 +4,8 @@
 //
 // MustPrecede defines the edges, pair by pair. `DropUnitsWithoutPredecessors`
 // enforces them in one pass over the units. Tests compare the two functions,
-// and compare all legal subsets of small workloads with those that Choose can
-// produce.
+// and compare all legal subsets of small workloads with those that
+// ChooseSurvivors can produce.
 #ifndef WR_SIM_WORLD_DISK_CRASH_CHOICE_H_
 #define WR_SIM_WORLD_DISK_CRASH_CHOICE_H_
 
@@ -33,24 +33,24 @@ struct CrashUnit {
   InodeId inode;  // kName: what the name refers to
   std::uint64_t low = 0;
   std::uint64_t high = 0;
-  std::uint64_t sector = 0;        // kData: number of the atomic block
-  std::uint64_t more_sectors = 0;  // further blocks of an atomic write
+  std::uint64_t sector = 0;         // kData: number of the atomic block
+  std::uint64_t extra_sectors = 0;  // further blocks of an atomic write
   UnitSeq truncated_by = 0;  // kData: seq of the first truncation over it, or 0
   Kind kind = Kind::kData;
-  bool atomic = false;          // kData: the device cannot tear it
-  bool extends = false;         // kData: the write extended the file
-  bool direct = false;          // kData: the write bypassed the page cache
-  bool awaits_journal = false;  // kExtend that is not in the journal yet
-  bool lost = false;            // its write-back failed; cannot survive
-  bool must_survive = false;    // this kind of crash cannot lose it
-  bool in_flight = false;       // at the device, not completed
+  bool atomic = false;             // kData: the device cannot tear it
+  bool extends_file = false;       // kData: the write extended the file
+  bool direct = false;             // kData: the write bypassed the page cache
+  bool awaits_journal = false;     // kExtend that is not in the journal yet
+  bool write_back_failed = false;  // its write-back failed; cannot survive
+  bool must_survive = false;       // this kind of crash cannot lose it
+  bool in_flight = false;          // at the device, not completed
 
   bool kept = false;  // result: whether it survives
 };
 
 // True if `a` must be durable before `b` under the profile, so that no crash
-// keeps `b` without `a`. REQUIRES: neither unit has `lost` or `must_survive`
-// set.
+// keeps `b` without `a`. REQUIRES: neither unit has `write_back_failed` or
+// `must_survive` set.
 bool MustPrecede(const DiskProfile& profile, const CrashUnit& a,
                  const CrashUnit& b);
 
@@ -65,7 +65,7 @@ struct CrashOptions {
   std::int32_t keep_ppm = -1;
   // Key of the random draws. 0: derived from the disk's seed and the number of
   // the crash.
-  std::uint64_t key = 0;
+  std::uint64_t random_key = 0;
 };
 
 // Sets `kept` of all units, with one random draw for each. In half of the
@@ -73,8 +73,9 @@ struct CrashOptions {
 // is closed under the edges, either by dropping units that lack a predecessor
 // or by also keeping the predecessors. Returns the `keep_ppm` that was used.
 // Unless it is 0 or 100 percent, every legal subset is possible.
-std::uint32_t Choose(const DiskProfile& profile, const CrashOptions& options,
-                     std::uint64_t key, std::vector<CrashUnit>* units);
+std::uint32_t ChooseSurvivors(const DiskProfile& profile,
+                              const CrashOptions& options, std::uint64_t key,
+                              std::vector<CrashUnit>* units);
 
 }  // namespace wringer::sim
 

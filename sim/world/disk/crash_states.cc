@@ -38,13 +38,13 @@ class StateSearch {
 
  private:
   static bool Fixed(const CrashUnit& unit) {
-    return unit.lost || unit.must_survive;
+    return unit.write_back_failed || unit.must_survive;
   }
 
   bool Decide(std::size_t n) {
     if (n == units_.size()) return RecordState();
     const CrashUnit& unit = units_[n];
-    if (!unit.lost && (needs_[n] & ~kept_).none()) {
+    if (!unit.write_back_failed && (needs_[n] & ~kept_).none()) {
       kept_.set(n);
       const bool goes_on = Decide(n + 1);
       kept_.reset(n);
@@ -86,8 +86,8 @@ class StateSample {
       Add([i](std::size_t unit) { return unit <= i; });
     }
     for (std::size_t draw = 1; draw <= 2 * bound_; ++draw) {
-      Choose(profile_, {}, RandomKey(key, Purpose("disk.states"), draw),
-             &units_);
+      ChooseSurvivors(profile_, {},
+                      RandomKey(key, PurposeId("disk.states"), draw), &units_);
       RecordState();
     }
     return {states_.begin(), states_.end()};
@@ -97,7 +97,8 @@ class StateSample {
   template <typename Keep>
   void Add(Keep keep) {
     for (std::size_t i = 0; i < units_.size(); ++i) {
-      units_[i].kept = !units_[i].lost && (units_[i].must_survive || keep(i));
+      units_[i].kept =
+          !units_[i].write_back_failed && (units_[i].must_survive || keep(i));
     }
     DropUnitsWithoutPredecessors(profile_, &units_);
     RecordState();

@@ -23,13 +23,13 @@ Nanos TransferTime(std::uint64_t bytes, std::uint64_t bytes_per_second) {
 DeviceModel::DeviceModel(const DeviceOptions& options, std::uint64_t seed,
                          std::uint64_t disk)
     : options_(options),
-      jitter_(seed, Purpose("disk.jitter"), disk),
-      stall_(seed, Purpose("disk.stall"), disk),
-      seek_(seed, Purpose("disk.seek"), disk),
-      flush_(seed, Purpose("disk.flush"), disk),
+      jitter_random_(seed, PurposeId("disk.jitter"), disk),
+      stall_random_(seed, PurposeId("disk.stall"), disk),
+      seek_random_(seed, PurposeId("disk.seek"), disk),
+      flush_random_(seed, PurposeId("disk.flush"), disk),
       channels_free_at_(options.channels, 0),
       bytes_per_seek_(
-          MulDiv(static_cast<std::uint64_t>(options.scattered_write),
+          MulDiv(static_cast<std::uint64_t>(options.scattered_write_time),
                  options.flush_bytes_per_second, kSecond)) {
   WR_CHECK(options.channels > 0);
   WR_CHECK(options.seek_min <= options.seek_max);
@@ -40,11 +40,11 @@ Nanos DeviceModel::WithJitterAndSlowdown(Nanos service) {
   const std::uint64_t ordinal = requests_;
   if (options_.jitter_permille > 0 && service > 0) {
     const Nanos extra =
-        jitter_.At(ordinal).Exponential(options_.jitter_permille);
+        jitter_random_.At(ordinal).Exponential(options_.jitter_permille);
     service += service * extra / 1000;
   }
   if (options_.stall_ppm > 0) {
-    RandomDraw draw = stall_.At(ordinal);
+    RandomDraw draw = stall_random_.At(ordinal);
     if (draw.Chance(options_.stall_ppm)) {
       service += draw.Exponential(options_.stall_mean);
     }
@@ -52,8 +52,9 @@ Nanos DeviceModel::WithJitterAndSlowdown(Nanos service) {
   return service;
 }
 
-DeviceModel::Transfer DeviceModel::Enqueue(Nanos at, std::uint64_t bytes,
-                                           std::uint64_t rate) {
+DeviceModel::Transfer DeviceModel::EnqueueTransfer(Nanos at,
+                                                   std::uint64_t bytes,
+                                                   std::uint64_t rate) {
   const Nanos alone = TransferTime(bytes, rate);
   transfer_total_ += alone;
   transfers_done_at_ = std::max(transfers_done_at_, at) + alone;
@@ -65,8 +66,8 @@ std::uint64_t DeviceModel::CountRequestPieces(std::uint64_t bytes) const {
   return bytes <= most ? 1 : (bytes + most - 1) / most;
 }
 
-Nanos DeviceModel::Run(Nanos at, Nanos service, Transfer transfer,
-                       Nanos earliest) {
+Nanos DeviceModel::ScheduleRequest(Nanos at, Nanos service, Transfer transfer,
+                                   Nanos earliest) {
   // The first idle channel, or the one that will be idle first.
   auto channel = channels_free_at_.begin();
   if (*channel > at) {
@@ -81,7 +82,7 @@ Nanos DeviceModel::Run(Nanos at, Nanos service, Transfer transfer,
   // A transfer waits for the earlier ones, but gets at least one channel's
   // share of the bandwidth. So a small request overtakes a large one.
   const Nanos shared = std::min(transfer.done_in_order - ready,
-                                transfer.alone * Nanos{options_.channels});
+                                transfer.duration * Nanos{options_.channels});
   const Nanos nominal =
       std::max({WithJitterAndSlowdown(service), shared, earliest - ready});
   *channel = std::max(ready, stalled_until_) + nominal * slow_percent_ / 100;
@@ -96,52 +97,55 @@ Nanos DeviceModel::Run(Nanos at, Nanos service, Transfer transfer,
   return *channel;
 }
 
-Nanos DeviceModel::Position(std::uint64_t address, std::uint64_t bytes) {
-  const bool adjacent = address == head_;
-  head_ = address + bytes;
+Nanos DeviceModel::SeekTo(std::uint64_t address, std::uint64_t bytes) {
+  const bool adjacent = address == head_address_;
+  head_address_ = address + bytes;
   if (adjacent || options_.seek_max == 0) return 0;
-  RandomDraw draw = seek_.At(requests_);
+  RandomDraw draw = seek_random_.At(requests_);
   const Nanos seek = draw.Between(options_.seek_min, options_.seek_max);
-  const Nanos turn = draw.Between(0, options_.rotation);
+  const Nanos turn = draw.Between(0, options_.rotation_time);
   return seek + turn;
 }
 
 Nanos DeviceModel::Read(Nanos at, std::uint64_t address, std::uint64_t bytes) {
-  const Transfer transfer = Enqueue(at, bytes, options_.read_bytes_per_second);
+  const Transfer transfer =
+      EnqueueTransfer(at, bytes, options_.read_bytes_per_second);
   const Nanos service =
-      Position(address, bytes) + transfer.alone +
-      options_.read_op * static_cast<Nanos>(CountRequestPieces(bytes));
-  return Run(at, service, transfer, at);
+      SeekTo(address, bytes) + transfer.duration +
+      options_.read_overhead * static_cast<Nanos>(CountRequestPieces(bytes));
+  return ScheduleRequest(at, service, transfer, at);
 }
 
-void DeviceModel::Drain(Nanos now) {
+void DeviceModel::DrainCache(Nanos now) {
   const Nanos passed = now - cache_drained_at_;
   if (passed <= 0) return;
   cache_drained_at_ = now;
-  if (cache_dirty_ == 0) return;
+  if (cache_dirty_bytes_ == 0) return;
   if (options_.flush_bytes_per_second == 0) {
-    cache_dirty_ = 0;
+    cache_dirty_bytes_ = 0;
     return;
   }
   const std::uint64_t drained =
       MulDiv(static_cast<std::uint64_t>(passed),
              options_.flush_bytes_per_second, kSecond);
-  cache_dirty_ -= std::min(drained, cache_dirty_);
+  cache_dirty_bytes_ -= std::min(drained, cache_dirty_bytes_);
 }
 
 Nanos DeviceModel::Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
                          std::uint64_t runs, Nanos after) {
-  const Transfer transfer = Enqueue(at, bytes, options_.write_bytes_per_second);
+  const Transfer transfer =
+      EnqueueTransfer(at, bytes, options_.write_bytes_per_second);
   at = std::max(at, after);
-  Nanos service = options_.write_op * static_cast<Nanos>(std::max(
-                                          runs, CountRequestPieces(bytes))) +
-                  transfer.alone;
+  Nanos service =
+      options_.write_overhead *
+          static_cast<Nanos>(std::max(runs, CountRequestPieces(bytes))) +
+      transfer.duration;
   Nanos has_room = at;
   if (options_.cache_bytes == 0) {
-    service += Position(address, bytes);
+    service += SeekTo(address, bytes);
   } else {
-    Drain(at);
-    cache_dirty_ += bytes;
+    DrainCache(at);
+    cache_dirty_bytes_ += bytes;
     if (bytes_per_seek_ > 0) {
       // A log continues or rewrites the last page that it wrote.
       const bool continues = written_from_ <= address && address <= written_to_;
@@ -149,14 +153,14 @@ Nanos DeviceModel::Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
       written_from_ = address;
       written_to_ = address + bytes;
       seeks_since_flush_ += seeks;
-      cache_dirty_ += seeks * bytes_per_seek_;
+      cache_dirty_bytes_ += seeks * bytes_per_seek_;
     }
-    if (cache_dirty_ > options_.cache_bytes) {
-      has_room += TransferTime(cache_dirty_ - options_.cache_bytes,
+    if (cache_dirty_bytes_ > options_.cache_bytes) {
+      has_room += TransferTime(cache_dirty_bytes_ - options_.cache_bytes,
                                options_.flush_bytes_per_second);
     }
   }
-  const Nanos done = Run(at, service, transfer, has_room);
+  const Nanos done = ScheduleRequest(at, service, transfer, has_room);
   written_since_flush_ = true;
   writes_done_at_ = std::max(writes_done_at_, done);
   return done;
@@ -165,25 +169,27 @@ Nanos DeviceModel::Write(Nanos at, std::uint64_t address, std::uint64_t bytes,
 Nanos DeviceModel::Flush(Nanos at) {
   if (!written_since_flush_) {
     // The flush that writes the earlier data may still be running.
-    return Run(std::max(at, flush_done_at_),
-               std::min(options_.write_op, options_.flush_min), {}, at);
+    return ScheduleRequest(
+        std::max(at, flush_done_at_),
+        std::min(options_.write_overhead, options_.flush_min), {}, at);
   }
-  Drain(at);
+  DrainCache(at);
   Nanos service = options_.flush_min;
   if (options_.flush_max > options_.flush_min) {
-    service =
-        flush_.At(requests_).Between(options_.flush_min, options_.flush_max);
+    service = flush_random_.At(requests_).Between(options_.flush_min,
+                                                  options_.flush_max);
   }
   if (!options_.power_loss_protected) {
     const std::uint64_t included =
         std::min(seeks_since_flush_, kSeeksInFlush) * bytes_per_seek_;
-    service += TransferTime(cache_dirty_ - std::min(included, cache_dirty_),
-                            options_.flush_bytes_per_second);
-    cache_dirty_ = seeks_since_flush_ = 0;
+    service += TransferTime(
+        cache_dirty_bytes_ - std::min(included, cache_dirty_bytes_),
+        options_.flush_bytes_per_second);
+    cache_dirty_bytes_ = seeks_since_flush_ = 0;
   }
   // A flush does not cover writes that complete after it arrives.
   written_since_flush_ = writes_done_at_ > at;
-  const Nanos done = Run(at, service, {}, at);
+  const Nanos done = ScheduleRequest(at, service, {}, at);
   flush_done_at_ = std::max(flush_done_at_, done);
   return done;
 }
@@ -192,7 +198,7 @@ void DeviceModel::Reset(Nanos at) {
   queue_time_.Clear(at);
   std::fill(channels_free_at_.begin(), channels_free_at_.end(), 0);
   transfers_done_at_ = 0;
-  cache_dirty_ = seeks_since_flush_ = 0;
+  cache_dirty_bytes_ = seeks_since_flush_ = 0;
   written_since_flush_ = false;
   writes_done_at_ = 0;
   flush_done_at_ = 0;

@@ -35,16 +35,16 @@ struct DeviceOptions {
   bool power_safe_overwrite = true;
   // Largest aligned direct write that a power loss cannot tear; 0: none.
   std::uint32_t atomic_write_max = 0;
-  Nanos read_op = 0;
-  Nanos write_op = 0;
+  Nanos read_overhead = 0;
+  Nanos write_overhead = 0;
   std::uint64_t read_bytes_per_second = 0;   // 0: no limit
   std::uint64_t write_bytes_per_second = 0;  // 0: no limit
   Nanos seek_min = 0;                        // track to track
   Nanos seek_max = 0;
-  Nanos rotation = 0;
+  Nanos rotation_time = 0;
   // The time to move a write from the cache to a new place on the media. It is
   // shorter than a seek for a read, because the device sorts cached writes.
-  Nanos scattered_write = 0;
+  Nanos scattered_write_time = 0;
   Nanos flush_min = 0;
   Nanos flush_max = 0;
   std::uint64_t flush_bytes_per_second = 0;  // 0: no limit
@@ -76,19 +76,19 @@ class QueueTime {
  public:
   void Add(Nanos arrived, Nanos done) {
     if (done <= arrived) return;
-    if (open_.size() == prune_threshold_) PruneEndedRequests(arrived);
-    open_.push_back({arrived, done});
+    if (open_requests_.size() == prune_threshold_) PruneEndedRequests(arrived);
+    open_requests_.push_back({arrived, done});
   }
   // The total up to `now`. It never decreases as `now` grows.
   Nanos Until(Nanos now) const {
-    Nanos total = ended_;
-    for (const Request& request : open_) total += request.Until(now);
+    Nanos total = pruned_time_;
+    for (const Request& request : open_requests_) total += request.Until(now);
     return total;
   }
   // The queue is empty from `now` on: its requests were lost.
   void Clear(Nanos now) {
-    ended_ = Until(now);
-    open_.clear();
+    pruned_time_ = Until(now);
+    open_requests_.clear();
   }
 
  private:
@@ -103,17 +103,18 @@ class QueueTime {
 
   // Forgets requests that have ended, so that the list stays short.
   void PruneEndedRequests(Nanos now) {
-    std::erase_if(open_, [&](const Request& request) {
+    std::erase_if(open_requests_, [&](const Request& request) {
       if (request.done > now) return false;
-      ended_ += request.Until(now);
+      pruned_time_ += request.Until(now);
       return true;
     });
-    prune_threshold_ = std::max(kMinPruneThreshold, 2 * open_.size());
+    prune_threshold_ = std::max(kMinPruneThreshold, 2 * open_requests_.size());
   }
 
-  std::vector<Request> open_;  // may include requests that have ended
+  std::vector<Request> open_requests_;  // may include requests that have ended
   std::size_t prune_threshold_ = kMinPruneThreshold;
-  Nanos ended_ = 0;  // total time of requests removed from `open_`
+  // Total time of requests removed from `open_requests_`.
+  Nanos pruned_time_ = 0;
 };
 
 class DeviceModel {
@@ -131,7 +132,7 @@ class DeviceModel {
   Nanos Flush(Nanos at);
 
   // A slow disk: multiplies all service times by `percent` / 100.
-  void SetSlow(std::uint32_t percent) { slow_percent_ = percent; }
+  void SetSlowdown(std::uint32_t percent) { slow_percent_ = percent; }
   // No new request starts before `until`. Earlier requests are not delayed.
   void StallUntil(Nanos until) { stalled_until_ = until; }
   Nanos stalled_until() const { return stalled_until_; }
@@ -142,7 +143,7 @@ class DeviceModel {
 
   const DeviceOptions& options() const { return options_; }
   std::uint64_t requests() const { return requests_; }
-  // The delays that SetSlow and StallUntil have caused so far.
+  // The delays that SetSlowdown and StallUntil have caused so far.
   std::uint64_t requests_slowed() const { return requests_slowed_; }
   Nanos delay_total() const { return delay_total_; }
   const QueueTime& queue_time() const { return queue_time_; }
@@ -156,26 +157,27 @@ class DeviceModel {
  private:
   // The bytes of a request, as time at the device's full bandwidth.
   struct Transfer {
-    Nanos alone = 0;
+    Nanos duration = 0;
     Nanos done_in_order = 0;  // if all earlier transfers go first
   };
 
-  Transfer Enqueue(Nanos at, std::uint64_t bytes, std::uint64_t rate);
+  Transfer EnqueueTransfer(Nanos at, std::uint64_t bytes, std::uint64_t rate);
   // The request does not end before `earliest`.
-  Nanos Run(Nanos at, Nanos service, Transfer transfer, Nanos earliest);
+  Nanos ScheduleRequest(Nanos at, Nanos service, Transfer transfer,
+                        Nanos earliest);
   std::uint64_t CountRequestPieces(std::uint64_t bytes) const;
   Nanos WithJitterAndSlowdown(Nanos service);
-  Nanos Position(std::uint64_t address, std::uint64_t bytes);
-  void Drain(Nanos now);
+  Nanos SeekTo(std::uint64_t address, std::uint64_t bytes);
+  void DrainCache(Nanos now);
 
   DeviceOptions options_;
-  Random jitter_;
-  Random stall_;
-  Random seek_;
-  Random flush_;
+  Random jitter_random_;
+  Random stall_random_;
+  Random seek_random_;
+  Random flush_random_;
   std::vector<Nanos> channels_free_at_;
   std::uint64_t requests_ = 0;
-  std::uint64_t head_ = 0;  // address after the last request
+  std::uint64_t head_address_ = 0;  // address after the last request
   Nanos transfers_done_at_ = 0;
   // The addresses of the last cached write.
   std::uint64_t written_from_ = 0;
@@ -184,7 +186,7 @@ class DeviceModel {
   // the time of its seek.
   std::uint64_t bytes_per_seek_;
   std::uint64_t seeks_since_flush_ = 0;
-  std::uint64_t cache_dirty_ = 0;  // includes writes that wait for room
+  std::uint64_t cache_dirty_bytes_ = 0;  // includes writes that wait for room
   Nanos cache_drained_at_ = 0;
   bool written_since_flush_ = false;
   Nanos writes_done_at_ = 0;

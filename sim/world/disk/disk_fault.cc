@@ -45,7 +45,7 @@ IoFaultId FaultTable::Add(IoFault fault) {
   next_id_ = std::max(next_id_, fault.id.value()) + 1;
   const IoFaultId id = fault.id;
   rules_.push_back({std::move(fault), {}, true});
-  ++active_;
+  ++active_count_;
   return id;
 }
 
@@ -53,11 +53,11 @@ void FaultTable::Remove(IoFaultId id) {
   for (Rule& rule : rules_) {
     if (rule.fault.id != id || !rule.active) continue;
     rule.active = false;
-    --active_;
+    --active_count_;
   }
 }
 
-const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
+const IoFault* FaultTable::CheckSlowPath(DiskOp op, Slice path, bool hangs) {
   const IoFault* hit = nullptr;
   for (Rule& rule : rules_) {
     const IoFault& fault = rule.fault;
@@ -65,23 +65,23 @@ const IoFault* FaultTable::CheckSlow(DiskOp op, Slice path, bool hangs) {
     if (!SelectsPath(fault.path, path)) continue;
     const std::uint64_t match = rule.count.matched++;
     if (hit != nullptr || match < fault.skip) continue;
-    const Random draws(seed_, Purpose("disk.io_fault"), disk_,
+    const Random draws(seed_, PurposeId("disk.io_fault"), disk_id_,
                        fault.id.value());
-    if (!draws.At(match).Chance(fault.ppm)) continue;
+    if (!draws.At(match).Chance(fault.fire_ppm)) continue;
     hit = &fault;
     ++rule.count.fired;
     if (fault.on_fired) fault.on_fired();
     if (fault.count != 0 && rule.count.fired >= fault.count) {
       rule.active = false;
-      --active_;
+      --active_count_;
     }
   }
   return hit;
 }
 
-bool FaultTable::Eager(Slice path) const {
+bool FaultTable::ForcesWriteBack(Slice path) const {
   return std::any_of(rules_.begin(), rules_.end(), [path](const Rule& rule) {
-    return rule.active && rule.fault.eager &&
+    return rule.active && rule.fault.forces_write_back &&
            SelectsPath(rule.fault.path, path);
   });
 }
@@ -101,8 +101,8 @@ FaultCount FaultTable::count(IoFaultId id) const {
 // Damage belongs to a byte range on the media, not to a call. It stays until
 // the range is rewritten. Reads of damaged ranges are counted for the ledger.
 
-bool SimDisk::HasUnits(const Inode& file, std::uint64_t low,
-                       std::uint64_t high) const {
+bool SimDisk::HasUnsyncedWrites(const Inode& file, std::uint64_t low,
+                                std::uint64_t high) const {
   return std::any_of(file.units.begin(), file.units.end(),
                      [&](const FileUnit& unit) {
                        return unit.is_write() && unit.Overlaps(low, high);
@@ -121,7 +121,7 @@ void SimDisk::EvictRange(Inode& file, std::uint64_t low, std::uint64_t high) {
   for (std::uint64_t page = low / kPageBytes;
        page < std::min<std::uint64_t>(PagesFor(high), file.pages.size());
        ++page) {
-    if (file.pages[page].cached != 0) cache_.Drop(file, page);
+    if (file.pages[page].cache_slot != 0) cache_.Drop(file, page);
   }
 }
 
@@ -131,16 +131,18 @@ absl::Status SimDisk::CheckMedia(Inode& file, std::uint64_t low,
     if (!damage.Overlaps(low, high)) continue;
     const bool unreadable = damage.kind == MediaCorruption::Kind::kUnreadable;
     const bool reported = unreadable || options_.profile.checksummed;
-    if (unreadable && !from_device) damage.seen = false;  // the read succeeds
+    if (unreadable && !from_device)
+      damage.visible_to_reads = false;  // the read succeeds
     // Damage that causes an error counts when the device is read. Other damage
     // counts whenever the bytes are returned to the caller.
     if (reported != from_device) continue;
     // If the range has pending writes, the cache holds good bytes.
-    if (HasUnits(file, damage.offset, damage.offset + damage.length)) continue;
+    if (HasUnsyncedWrites(file, damage.offset, damage.offset + damage.length))
+      continue;
     CountCorruptRead(damage.fault);
     if (on_corrupt_read_) on_corrupt_read_(file.path);
     if (!reported) continue;
-    damage.seen |= unreadable;
+    damage.visible_to_reads |= unreadable;
     return absl::DataLossError(
         absl::StrCat("unreadable sector at ", damage.offset, " of ", file.path,
                      " (fault ", damage.fault.value(), ")"));
@@ -175,7 +177,8 @@ MediaReport SimDisk::CorruptRange(Inode& file, std::uint64_t low,
   const std::uint64_t sector = options_.device.logical_sector;
   const std::uint64_t first = low / sector * sector;
   const std::uint64_t end = ((high - 1) / sector + 1) * sector;
-  if (high > file.durable_size || HasUnits(file, first, end)) return report;
+  if (high > file.durable_size || HasUnsyncedWrites(file, first, end))
+    return report;
   EvictRange(file, first, end);
   MediaCorruption damage{fault, first, end - first, kind};
   if (kind == MediaCorruption::Kind::kWrong) {
@@ -199,9 +202,10 @@ MediaReport SimDisk::BreakSector(Slice path, std::uint64_t offset,
 std::vector<DetectableLoss> SimDisk::FailedSectors() const {
   std::vector<DetectableLoss> sectors;
   for (const auto& file : tree_.inodes()) {
-    if (!file || file->names == 0) continue;
+    if (!file || file->link_count == 0) continue;
     for (const MediaCorruption& damage : file->corrupt_ranges) {
-      if (damage.kind == MediaCorruption::Kind::kUnreadable && damage.seen) {
+      if (damage.kind == MediaCorruption::Kind::kUnreadable &&
+          damage.visible_to_reads) {
         sectors.push_back({damage.fault, file->path, damage.offset});
       }
     }
@@ -232,7 +236,7 @@ Inode* SimDisk::DrawCorruptionTarget(Slice path_part, std::uint64_t key,
   std::uint64_t total = 0;
   std::vector<Inode*> files;
   for (const auto& inode : tree_.inodes()) {
-    if (!inode || inode->is_directory || inode->names == 0) continue;
+    if (!inode || inode->is_directory || inode->link_count == 0) continue;
     if (!SelectsPath(path_part, inode->path)) continue;
     if (inode->durable_size == 0) continue;
     files.push_back(inode.get());
@@ -240,7 +244,7 @@ Inode* SimDisk::DrawCorruptionTarget(Slice path_part, std::uint64_t key,
   }
   if (total == 0) return nullptr;
   std::uint64_t at =
-      Random(key, Purpose("disk.media.place")).At(0).Below(total);
+      Random(key, PurposeId("disk.media.place")).At(0).Below(total);
   for (Inode* file : files) {
     const std::uint64_t size = std::min(file->durable_size, file->bytes.size());
     if (at < size) {
@@ -293,8 +297,8 @@ std::uint64_t SimDisk::corrupt_reads(IoFaultId fault) const {
 
 namespace {
 
-bool Resident(const Inode& file, std::uint64_t page) {
-  return page < file.pages.size() && file.pages[page].cached != 0;
+bool IsResident(const Inode& file, std::uint64_t page) {
+  return page < file.pages.size() && file.pages[page].cache_slot != 0;
 }
 
 }  // namespace
@@ -303,12 +307,12 @@ std::vector<SimDisk::PageLocation> SimDisk::DurablePagesExcept(
     const Inode& file, std::uint64_t page) const {
   std::vector<PageLocation> places;
   for (const auto& inode : tree_.inodes()) {
-    if (!inode || inode->is_directory || inode->names == 0) continue;
+    if (!inode || inode->is_directory || inode->link_count == 0) continue;
     for (std::uint64_t p = 0; p < PagesFor(inode->durable_size); ++p) {
       const std::uint64_t low = p * kPageBytes;
       if (inode.get() == &file && p == page) continue;
       if (low >= inode->bytes.size()) break;
-      if (HasUnits(*inode, low, low + kPageBytes)) continue;
+      if (HasUnsyncedWrites(*inode, low, low + kPageBytes)) continue;
       places.push_back({inode.get(), p});
     }
   }
@@ -342,12 +346,12 @@ absl::Status SimDisk::OnPagesRead(Inode& file, std::uint64_t first,
   // The wrong bytes of a misread page exist only in the cache. So forget them
   // if the page has left the cache.
   std::erase_if(file.misreads, [&](const Misread& misread) {
-    return !Resident(file, misread.page);
+    return !IsResident(file, misread.page);
   });
   std::vector<std::uint64_t> pages;
   for (std::uint64_t page = first; page < end; ++page) {
     const std::uint64_t low = page * kPageBytes;
-    if (Resident(file, page) || HasCorruption(file, low, low + kPageBytes))
+    if (IsResident(file, page) || HasCorruption(file, low, low + kPageBytes))
       continue;
     pages.push_back(page);
   }
@@ -355,8 +359,8 @@ absl::Status SimDisk::OnPagesRead(Inode& file, std::uint64_t first,
   if (pages.empty()) return absl::OkStatus();
   const IoFault* fault = faults_.Check(DiskOp::kMisdirectRead, file.path);
   if (fault == nullptr) return absl::OkStatus();
-  RandomDraw draw = Random(options_.seed, Purpose("disk.misread"),
-                           options_.disk, fault->id.value())
+  RandomDraw draw = Random(options_.seed, PurposeId("disk.misread"),
+                           options_.disk_id, fault->id.value())
                         .At(faults_.count(fault->id).fired);
   const std::uint64_t page = pages[draw.Below(pages.size())];
   return MisdirectRead(file, page, *fault, page < wanted, &draw);
@@ -376,7 +380,7 @@ absl::Status SimDisk::MisdirectRead(Inode& file, std::uint64_t page,
     on_misread_({.fault = fault.id,
                  .path = file.path,
                  .offset = low,
-                 .last = high == file.bytes.size()});
+                 .at_end_of_file = high == file.bytes.size()});
   }
   if (fault.sticky) {
     const MediaReport report =
@@ -411,21 +415,21 @@ void SimDisk::ApplyMisreads(Inode& file, std::uint64_t offset,
   }
   // Direct reads leave nothing in the cache.
   std::erase_if(file.misreads, [&](const Misread& misread) {
-    return !Resident(file, misread.page);
+    return !IsResident(file, misread.page);
   });
 }
 
 // The page cache writes whole pages. So a write to a part of a page also writes
 // the wrong bytes around it.
-void SimDisk::WriteMisreads(Inode& file, std::uint64_t low,
-                            std::uint64_t high) {
+void SimDisk::OverwriteMisreadPages(Inode& file, std::uint64_t low,
+                                    std::uint64_t high) {
   std::vector<Misread> overwritten;
   std::erase_if(file.misreads, [&](Misread& misread) {
     const std::uint64_t begin = misread.page * kPageBytes;
     const std::uint64_t end = begin + misread.bytes.size();
     if (begin >= high || end <= low) return false;
     const bool whole = low <= begin && high >= end;
-    if (!whole && Resident(file, misread.page)) {
+    if (!whole && IsResident(file, misread.page)) {
       overwritten.push_back(std::move(misread));
     }
     return true;

@@ -48,9 +48,9 @@ struct IoFault {
   // Matches the paths that contain it. If it has a *, it is a pattern for the
   // whole path without the leading slash.
   std::string path;
-  std::uint64_t skip = 0;         // matching operations to let pass first
-  std::uint64_t count = 1;        // times to fire; 0: for ever
-  std::uint32_t ppm = 1'000'000;  // chance to fire on a matching operation
+  std::uint64_t skip = 0;              // matching operations to let pass first
+  std::uint64_t count = 1;             // times to fire; 0: for ever
+  std::uint32_t fire_ppm = 1'000'000;  // chance to fire on a matching operation
   // The call never returns, instead of failing: its fiber waits until the node
   // dies. For kRead, kWrite, kSync, kMetadata and kLookup.
   bool hangs = false;
@@ -59,7 +59,7 @@ struct IoFault {
   bool sticky = false;
   // kWriteBack: every write to a matching file starts a write-back, as under
   // memory pressure. Otherwise a sync usually writes the pages first.
-  bool eager = false;
+  bool forces_write_back = false;
   // For kSync and kWriteBack: the probability that each covered page is lost.
   // Below 1,000,000, a failed sync may write some pages and lose others.
   std::uint32_t lose_ppm = 1'000'000;
@@ -76,24 +76,26 @@ struct FaultCount {
 class FaultTable {
  public:
   FaultTable(std::uint64_t seed, std::uint64_t disk)
-      : seed_(seed), disk_(disk) {}
+      : seed_(seed), disk_id_(disk) {}
 
   IoFaultId Add(IoFault fault);
   // Ends all rules with this id; their counts stay readable.
   void Remove(IoFaultId id);
-  bool empty() const { return active_ == 0; }
+  bool empty() const { return active_count_ == 0; }
 
   // Returns the rule that fails this operation, or null. Counts the rule as
   // fired.
   const IoFault* Check(DiskOp op, Slice path) {
-    return active_ == 0 ? nullptr : CheckSlow(op, path, /*hangs=*/false);
+    return active_count_ == 0 ? nullptr
+                              : CheckSlowPath(op, path, /*hangs=*/false);
   }
   // Like Check, for rules that make the operation hang.
   const IoFault* CheckHang(DiskOp op, Slice path) {
-    return active_ == 0 ? nullptr : CheckSlow(op, path, /*hangs=*/true);
+    return active_count_ == 0 ? nullptr
+                              : CheckSlowPath(op, path, /*hangs=*/true);
   }
-  // Whether an active rule for this file is `eager`.
-  bool Eager(Slice path) const;
+  // Whether an active rule for this file is `forces_write_back`.
+  bool ForcesWriteBack(Slice path) const;
   // Returns zero counts for an unknown id.
   FaultCount count(IoFaultId id) const;
 
@@ -103,12 +105,12 @@ class FaultTable {
     FaultCount count;
     bool active = true;
   };
-  const IoFault* CheckSlow(DiskOp op, Slice path, bool hangs);
+  const IoFault* CheckSlowPath(DiskOp op, Slice path, bool hangs);
 
   std::uint64_t seed_;
-  std::uint64_t disk_;
+  std::uint64_t disk_id_;
   std::vector<Rule> rules_;
-  std::size_t active_ = 0;
+  std::size_t active_count_ = 0;
   std::uint64_t next_id_ = 1;
 };
 

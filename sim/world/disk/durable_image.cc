@@ -193,7 +193,7 @@ DurableImage SimDisk::ImageWithSurvivors(const std::vector<CrashUnit>& units) {
   std::vector<CrashUnit> closed = units;
   DropUnitsWithoutPredecessors(options_.profile, &closed);
   NamesAfterCrash names(tree_);
-  for (const NameUnit& unit : tree_.pending()) {
+  for (const NameUnit& unit : tree_.pending_units()) {
     const auto found = std::lower_bound(
         closed.begin(), closed.end(), unit.seq,
         [](const CrashUnit& u, UnitSeq seq) { return u.seq < seq; });
@@ -224,7 +224,7 @@ std::string SimDisk::Describe(const CrashUnit& unit) const {
     case CrashUnit::Kind::kName:
       break;
   }
-  for (const NameUnit& name : tree_.pending()) {
+  for (const NameUnit& name : tree_.pending_units()) {
     if (name.seq != unit.seq) continue;
     const Inode* directory = tree_.Find(name.directory);
     const std::string full = absl::StrCat(
@@ -267,12 +267,12 @@ DurableImage SimDisk::VisibleImage() { return TakeImage(false); }
 
 void SimDisk::Restore(const DurableImage& image) {
   tree_.set_on_free(nullptr, nullptr);
-  tree_.pending().clear();
+  tree_.pending_units().clear();
   tree_.root().durable_entries.clear();
   tree_.ResetToDurableTree();
   tree_.set_on_free(&SimDisk::OnFree, this);
   for (const std::string& path : image.directories()) {
-    const FileTree::Place place = tree_.ResolvePlace(path).value();
+    const FileTree::PathEntry place = tree_.ResolveEntry(path).value();
     Inode& inode = tree_.Create(true);
     inode.path = path;
     tree_.SetAttributes(inode, image.Attributes(path), 0);
@@ -280,7 +280,7 @@ void SimDisk::Restore(const DurableImage& image) {
   }
   std::vector<Inode*> files(image.contents().size(), nullptr);
   for (const auto& [path, number] : image.files()) {
-    const FileTree::Place place = tree_.ResolvePlace(path).value();
+    const FileTree::PathEntry place = tree_.ResolveEntry(path).value();
     if (files[number] == nullptr) {
       files[number] = &tree_.Create(false);
       files[number]->bytes = image.contents()[number];

@@ -28,7 +28,7 @@ absl::Status NotFound(Slice path) {
 FileTree::FileTree() {
   inodes_.emplace_back();  // ids count from 1
   Inode& top = Create(true);
-  top.names = top.durable_names = 1;
+  top.link_count = top.durable_link_count = 1;
 }
 
 Inode* FileTree::Find(InodeId id) const {
@@ -55,13 +55,13 @@ absl::StatusOr<Inode*> FileTree::Resolve(Slice path) const {
   return at;
 }
 
-absl::StatusOr<FileTree::Place> FileTree::ResolvePlace(Slice path) const {
+absl::StatusOr<FileTree::PathEntry> FileTree::ResolveEntry(Slice path) const {
   while (path.size() > 1 && path.back() == '/') path.remove_suffix(1);
   const std::size_t slash = path.rfind('/');
   if (slash == Slice::npos || slash + 1 == path.size()) {
     return absl::InvalidArgumentError(absl::StrCat("names no file: ", path));
   }
-  Place place;
+  PathEntry place;
   WR_ASSIGN_OR_RETURN(place.directory,
                       Resolve(slash == 0 ? Slice("/") : path.substr(0, slash)));
   if (!place.directory->is_directory) {
@@ -104,27 +104,27 @@ void FileTree::SetVisible(Inode& directory, const std::string& name,
   if (found != directory.entries.end()) {
     Inode* old = Find(found->second);
     directory.entries.erase(found);
-    directory.name_bytes -= EntryBytes(name);
-    --old->names;
-    Release(*old);
+    directory.name_bytes -= DirectoryEntryBytes(name);
+    --old->link_count;
+    FreeIfUnreferenced(*old);
   }
   if (inode != nullptr) {
     directory.entries.emplace(name, inode->id);
-    directory.name_bytes += EntryBytes(name);
-    ++inode->names;
-    Charge(*inode);
+    directory.name_bytes += DirectoryEntryBytes(name);
+    ++inode->link_count;
+    UpdateSpaceUsage(*inode);
   }
-  Charge(directory);
+  UpdateSpaceUsage(directory);
 }
 
 void FileTree::Add(Inode& directory, Slice name, Inode& inode, UnitSeq seq) {
-  NameUnit& unit = pending_.emplace_back();
+  NameUnit& unit = pending_units_.emplace_back();
   unit.seq = seq;
   unit.kind = NameUnit::Kind::kAdd;
   unit.inode = inode.id;
   unit.directory = directory.id;
   unit.name = std::string(name);
-  ++inode.pending_names;
+  ++inode.pending_name_units;
   SetVisible(directory, unit.name, &inode);
 }
 
@@ -132,18 +132,18 @@ void FileTree::Remove(Inode& directory, Slice name, UnitSeq seq) {
   const std::string key(name);
   const auto found = directory.entries.find(key);
   WR_CHECK(found != directory.entries.end());
-  NameUnit& unit = pending_.emplace_back();
+  NameUnit& unit = pending_units_.emplace_back();
   unit.seq = seq;
   unit.kind = NameUnit::Kind::kRemove;
   unit.inode = found->second;
   unit.directory = directory.id;
   unit.name = key;
-  ++Find(unit.inode)->pending_names;
+  ++Find(unit.inode)->pending_name_units;
   SetVisible(directory, key, nullptr);
 }
 
-void FileTree::Rename(const Place& from, const Place& to, UnitSeq seq) {
-  NameUnit& unit = pending_.emplace_back();
+void FileTree::Rename(const PathEntry& from, const PathEntry& to, UnitSeq seq) {
+  NameUnit& unit = pending_units_.emplace_back();
   unit.seq = seq;
   unit.kind = NameUnit::Kind::kRename;
   unit.inode = from.target->id;
@@ -151,13 +151,13 @@ void FileTree::Rename(const Place& from, const Place& to, UnitSeq seq) {
   unit.name = to.name;
   unit.from_directory = from.directory->id;
   unit.from_name = from.name;
-  ++from.target->pending_names;
+  ++from.target->pending_name_units;
   SetVisible(*to.directory, to.name, from.target);
   SetVisible(*from.directory, from.name, nullptr);
 }
 
-void FileTree::Exchange(const Place& a, const Place& b, UnitSeq seq) {
-  NameUnit& unit = pending_.emplace_back();
+void FileTree::Exchange(const PathEntry& a, const PathEntry& b, UnitSeq seq) {
+  NameUnit& unit = pending_units_.emplace_back();
   unit.seq = seq;
   unit.kind = NameUnit::Kind::kExchange;
   unit.inode = a.target->id;
@@ -166,8 +166,8 @@ void FileTree::Exchange(const Place& a, const Place& b, UnitSeq seq) {
   unit.from_directory = a.directory->id;
   unit.from_name = a.name;
   unit.exchanged = b.target->id;
-  ++a.target->pending_names;
-  ++b.target->pending_names;
+  ++a.target->pending_name_units;
+  ++b.target->pending_name_units;
   SetVisible(*b.directory, b.name, a.target);
   SetVisible(*a.directory, a.name, b.target);
 }
@@ -180,12 +180,12 @@ bool FileTree::SetAttributes(Inode& inode, std::string attributes,
     inode.durable_attributes = inode.attributes;
     return false;
   }
-  NameUnit& unit = pending_.emplace_back();
+  NameUnit& unit = pending_units_.emplace_back();
   unit.seq = seq;
   unit.kind = NameUnit::Kind::kAttributes;
   unit.inode = inode.id;
   unit.name = inode.attributes;
-  ++inode.pending_names;
+  ++inode.pending_name_units;
   return true;
 }
 
@@ -193,7 +193,7 @@ void FileTree::SetDurable(Inode& directory, const std::string& name,
                           InodeId inode) {
   EraseDurable(directory, name);
   directory.durable_entries.emplace(name, inode);
-  ++Find(inode)->durable_names;
+  ++Find(inode)->durable_link_count;
 }
 
 void FileTree::EraseDurable(Inode& directory, const std::string& name) {
@@ -201,8 +201,8 @@ void FileTree::EraseDurable(Inode& directory, const std::string& name) {
   if (found == directory.durable_entries.end()) return;
   Inode* old = Find(found->second);
   directory.durable_entries.erase(found);
-  --old->durable_names;
-  Release(*old);
+  --old->durable_link_count;
+  FreeIfUnreferenced(*old);
 }
 
 void FileTree::Apply(const NameUnit& unit) {
@@ -228,9 +228,9 @@ void FileTree::Apply(const NameUnit& unit) {
 }
 
 void FileTree::MakeDurable(absl::FunctionRef<bool(NameUnit&)> is) {
-  if (pending_.empty()) return;
-  std::vector<NameUnit> all = std::move(pending_);
-  pending_.clear();
+  if (pending_units_.empty()) return;
+  std::vector<NameUnit> all = std::move(pending_units_);
+  pending_units_.clear();
   std::size_t kept = 0;
   for (NameUnit& unit : all) {
     if (!is(unit)) {
@@ -242,28 +242,30 @@ void FileTree::MakeDurable(absl::FunctionRef<bool(NameUnit&)> is) {
     for (const InodeId id : {unit.inode, unit.exchanged}) {
       Inode* inode = Find(id);
       if (inode == nullptr) continue;
-      --inode->pending_names;
-      Release(*inode);
+      --inode->pending_name_units;
+      FreeIfUnreferenced(*inode);
     }
   }
-  WR_CHECK(pending_.empty());
+  WR_CHECK(pending_units_.empty());
   all.resize(kept);
-  pending_ = std::move(all);
+  pending_units_ = std::move(all);
 }
 
-void FileTree::Mark(Inode& directory, std::vector<bool>* reached) const {
+void FileTree::MarkReachable(Inode& directory,
+                             std::vector<bool>* reached) const {
   (*reached)[directory.id.value()] = true;
   for (const auto& [name, id] : directory.durable_entries) {
     Inode* child = Find(id);
-    if (child->is_directory && !(*reached)[id.value()]) Mark(*child, reached);
+    if (child->is_directory && !(*reached)[id.value()])
+      MarkReachable(*child, reached);
     (*reached)[id.value()] = true;
   }
 }
 
 void FileTree::ResetToDurableTree() {
-  pending_.clear();
+  pending_units_.clear();
   std::vector<bool> reached(inodes_.size(), false);
-  Mark(root(), &reached);
+  MarkReachable(root(), &reached);
   for (std::size_t i = 1; i < inodes_.size(); ++i) {
     if (inodes_[i] && !reached[i]) Free(*inodes_[i]);
   }
@@ -271,20 +273,21 @@ void FileTree::ResetToDurableTree() {
     if (!inode) continue;
     inode->entries = inode->durable_entries;
     inode->attributes = inode->durable_attributes;
-    inode->names = inode->durable_names = inode.get() == &root() ? 1 : 0;
-    inode->pending_names = inode->opens = 0;
+    inode->link_count = inode->durable_link_count =
+        inode.get() == &root() ? 1 : 0;
+    inode->pending_name_units = inode->open_count = 0;
   }
   for (const auto& inode : inodes_) {
     if (!inode) continue;
     inode->name_bytes = 0;
     for (const auto& [name, id] : inode->entries) {
-      inode->name_bytes += EntryBytes(name);
-      ++Find(id)->names;
-      ++Find(id)->durable_names;
+      inode->name_bytes += DirectoryEntryBytes(name);
+      ++Find(id)->link_count;
+      ++Find(id)->durable_link_count;
     }
   }
   for (const auto& inode : inodes_) {
-    if (inode) Charge(*inode);
+    if (inode) UpdateSpaceUsage(*inode);
   }
 }
 
@@ -311,18 +314,18 @@ void FileTree::RecomputePaths() {
   }
 }
 
-void FileTree::Open(Inode& inode) { ++inode.opens; }
+void FileTree::Open(Inode& inode) { ++inode.open_count; }
 
 void FileTree::Close(Inode& inode) {
-  WR_CHECK(inode.opens > 0);
-  --inode.opens;
-  Release(inode);
+  WR_CHECK(inode.open_count > 0);
+  --inode.open_count;
+  FreeIfUnreferenced(inode);
 }
 
-void FileTree::Release(Inode& inode) {
-  Charge(inode);
-  if (inode.names > 0 || inode.durable_names > 0) return;
-  if (inode.pending_names > 0 || inode.opens > 0) return;
+void FileTree::FreeIfUnreferenced(Inode& inode) {
+  UpdateSpaceUsage(inode);
+  if (inode.link_count > 0 || inode.durable_link_count > 0) return;
+  if (inode.pending_name_units > 0 || inode.open_count > 0) return;
   Free(inode);
 }
 
@@ -333,19 +336,19 @@ void FileTree::Free(Inode& inode) {
   const std::unique_ptr<Inode> gone = std::move(inodes_[inode.id.value()]);
   for (const auto& [name, id] : gone->durable_entries) {
     Inode* child = Find(id);
-    if (child == nullptr || child->durable_names == 0) continue;
-    --child->durable_names;
-    Release(*child);
+    if (child == nullptr || child->durable_link_count == 0) continue;
+    --child->durable_link_count;
+    FreeIfUnreferenced(*child);
   }
 }
 
-void FileTree::Charge(Inode& inode) {
-  const bool visible = inode.names > 0 || inode.opens > 0;
+void FileTree::UpdateSpaceUsage(Inode& inode) {
+  const bool visible = inode.link_count > 0 || inode.open_count > 0;
   const std::uint64_t pages =
       !visible ? 0
       : inode.is_directory
           ? inode.name_bytes / kPageBytes
-          : PagesFor(std::max(inode.bytes.size(), inode.reserved));
+          : PagesFor(std::max(inode.bytes.size(), inode.reserved_bytes));
   used_pages_ += pages - inode.charged_pages;
   peak_pages_ = std::max(peak_pages_, used_pages_);
   inode.charged_pages = pages;

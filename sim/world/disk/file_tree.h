@@ -25,7 +25,7 @@ namespace wringer::sim {
 class FileTree {
  public:
   // A directory and a name in it, which may or may not exist.
-  struct Place {
+  struct PathEntry {
     Inode* directory = nullptr;
     std::string name;
     Inode* target = nullptr;  // null if absent
@@ -40,7 +40,7 @@ class FileTree {
   // not absolute or uses a file as a directory.
   absl::StatusOr<Inode*> Resolve(Slice path) const;
   // Like Resolve, but the last component need not exist, and "/" is invalid.
-  absl::StatusOr<Place> ResolvePlace(Slice path) const;
+  absl::StatusOr<PathEntry> ResolveEntry(Slice path) const;
   // Whether `directory` is `inode` or lies below it.
   bool IsBelow(const Inode& directory, const Inode& inode) const;
 
@@ -51,16 +51,16 @@ class FileTree {
   // caller has validated the arguments.
   void Add(Inode& directory, Slice name, Inode& inode, UnitSeq seq);
   void Remove(Inode& directory, Slice name, UnitSeq seq);
-  void Rename(const Place& from, const Place& to, UnitSeq seq);
-  void Exchange(const Place& a, const Place& b, UnitSeq seq);
+  void Rename(const PathEntry& from, const PathEntry& to, UnitSeq seq);
+  void Exchange(const PathEntry& a, const PathEntry& b, UnitSeq seq);
   // Returns true if a unit was logged. The first attributes of an inode are
   // part of its creation, so they log no unit.
   bool SetAttributes(Inode& inode, std::string attributes, UnitSeq seq);
 
-  const std::vector<NameUnit>& pending() const { return pending_; }
-  std::vector<NameUnit>& pending() { return pending_; }
+  const std::vector<NameUnit>& pending_units() const { return pending_units_; }
+  std::vector<NameUnit>& pending_units() { return pending_units_; }
   // Applies the pending units for which `is` returns true to the durable tree,
-  // in order, and removes them from pending().
+  // in order, and removes them from pending_units().
   void MakeDurable(absl::FunctionRef<bool(NameUnit&)> is);
 
   // Call it after a crash. Discards the pending units, makes the visible tree
@@ -77,7 +77,7 @@ class FileTree {
   void Open(Inode& inode);
   void Close(Inode& inode);
   // Frees the inode if nothing needs it any more.
-  void Release(Inode& inode);
+  void FreeIfUnreferenced(Inode& inode);
   // Called before an inode is freed.
   void set_on_free(void (*hook)(void* object, Inode& inode), void* object) {
     on_free_ = hook;
@@ -85,7 +85,7 @@ class FileTree {
   }
 
   // Recomputes how much space the inode occupies.
-  void Charge(Inode& inode);
+  void UpdateSpaceUsage(Inode& inode);
   std::uint64_t used_pages() const { return used_pages_; }
   // The greatest used_pages() since the last call. For one observer only.
   std::uint64_t TakePeakPages() const {
@@ -100,11 +100,11 @@ class FileTree {
   void SetDurable(Inode& directory, const std::string& name, InodeId inode);
   void EraseDurable(Inode& directory, const std::string& name);
   void SetVisible(Inode& directory, const std::string& name, Inode* inode);
-  void Mark(Inode& directory, std::vector<bool>* reached) const;
+  void MarkReachable(Inode& directory, std::vector<bool>* reached) const;
   void Free(Inode& inode);
 
   std::vector<std::unique_ptr<Inode>> inodes_;
-  std::vector<NameUnit> pending_;
+  std::vector<NameUnit> pending_units_;
   std::uint64_t used_pages_ = 0;
   mutable std::uint64_t peak_pages_ = 0;
   void (*on_free_)(void*, Inode&) = nullptr;

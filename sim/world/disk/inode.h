@@ -49,14 +49,15 @@ struct FileUnit {
   Nanos at = 0;  // time of the call; if kDevice: arrival at the device
   Kind kind = Kind::kWrite;
   UnitState state = UnitState::kCached;
-  bool atomic = false;     // write: survives a crash as a whole or not at all
-  bool extends = false;    // write: some byte was beyond the size at that time
-  bool direct = false;     // write: it bypassed the page cache
-  bool journaled = false;  // kExtend: it has entered the journal
-  bool promised = false;   // covered by a sync that the device ignored
+  bool atomic = false;  // write: survives a crash as a whole or not at all
+  // write: some byte was beyond the size at that time.
+  bool extends_file = false;
+  bool direct = false;        // write: it bypassed the page cache
+  bool journaled = false;     // kExtend: it has entered the journal
+  bool sync_ignored = false;  // covered by a sync that the device ignored
   // The old bytes from `offset` on, for an undo. If the unit covers more bytes,
   // the undo sets the rest to zero.
-  std::string before;
+  std::string old_bytes;
 
   bool is_write() const { return kind == Kind::kWrite; }
   std::uint64_t end() const { return offset + length; }  // of a write
@@ -80,7 +81,7 @@ struct NameUnit {
   UnitSeq seq = 0;
   Kind kind = Kind::kAdd;
   bool at_device = false;  // acknowledged by a device that lies about flushes
-  bool promised = false;   // covered by a sync that the device ignored
+  bool sync_ignored = false;  // covered by a sync that the device ignored
   // Rename across directories without a journal: which directories were synced.
   bool from_synced = false;
   bool to_synced = false;
@@ -94,8 +95,8 @@ struct NameUnit {
 
 // One page of one file in the page cache.
 struct PageState {
-  UnitSeq write_seq = 0;     // last write; dirty if above Inode::clean_seq
-  std::uint32_t cached = 0;  // slot in the page cache; 0: not resident
+  UnitSeq write_seq = 0;         // last write; dirty if above Inode::clean_seq
+  std::uint32_t cache_slot = 0;  // slot in the page cache; 0: not resident
 };
 
 // Bytes of the media that are wrong, or cannot be read, until rewritten.
@@ -112,7 +113,7 @@ struct MediaCorruption {
   Kind kind = Kind::kWrong;
   // For kStale: reads now return the old bytes, because the page cache no
   // longer has the new bytes. For kUnreadable: the latest read has failed.
-  bool seen = false;
+  bool visible_to_reads = false;
   // For kWrong and kMisplaced: the wrong bytes that no write has replaced.
   std::uint64_t wrong_low = 0;
   std::uint64_t wrong_high = 0;
@@ -134,7 +135,7 @@ struct Misread {
 struct PendingPageRead {
   std::uint64_t first = 0;
   std::uint64_t end = 0;
-  Nanos at = 0;
+  Nanos arrives_at = 0;
 };
 
 using DirectoryEntries = StringMap<InodeId>;
@@ -153,7 +154,7 @@ struct Inode {
   std::vector<FileUnit> units;   // in program order
   std::uint32_t lost_units = 0;  // number of kLost units
   std::uint32_t size_units = 0;  // number of size changes
-  bool listed_dirty = false;     // in the disk's list of inodes with units
+  bool in_dirty_list = false;    // in the disk's list of inodes with units
 
   // ---- page cache ----
   std::vector<PageState> pages;
@@ -162,7 +163,7 @@ struct Inode {
   UnitSeq submitted_seq = 0;
   std::uint32_t dirty_pages = 0;
 
-  std::vector<PendingPageRead> arriving;
+  std::vector<PendingPageRead> pending_reads;
 
   // ---- write-back errors (errseq, Linux 4.13) ----
   std::uint64_t error_seq = 0;  // counts failures
@@ -171,14 +172,14 @@ struct Inode {
   bool sticky_error = false;
 
   // ---- space ----
-  std::uint64_t reserved = 0;  // bytes promised by Allocate
+  std::uint64_t reserved_bytes = 0;  // bytes promised by Allocate
   std::uint64_t charged_pages = 0;
 
   // ---- reference counts; the inode is freed when all are 0 ----
-  std::uint32_t names = 0;
-  std::uint32_t durable_names = 0;
-  std::uint32_t pending_names = 0;  // name units that mention it
-  std::uint32_t opens = 0;
+  std::uint32_t link_count = 0;
+  std::uint32_t durable_link_count = 0;
+  std::uint32_t pending_name_units = 0;  // name units that mention it
+  std::uint32_t open_count = 0;
 
   std::vector<MediaCorruption> corrupt_ranges;
   std::vector<Misread> misreads;

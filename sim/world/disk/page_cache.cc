@@ -43,23 +43,23 @@ void PageCache::Unlink(std::uint32_t slot) {
 
 void PageCache::Release(std::uint32_t slot) {
   Unlink(slot);
-  free_.push_back(slot);
+  free_slots_.push_back(slot);
   --resident_;
 }
 
 void PageCache::Insert(Inode& inode, std::uint64_t page, bool touched) {
   std::uint32_t slot;
-  if (free_.empty()) {
+  if (free_slots_.empty()) {
     slot = static_cast<std::uint32_t>(nodes_.size());
     nodes_.emplace_back();
   } else {
-    slot = free_.back();
-    free_.pop_back();
+    slot = free_slots_.back();
+    free_slots_.pop_back();
   }
   nodes_[slot].inode = inode.id;
   nodes_[slot].page = static_cast<std::uint32_t>(page);
   nodes_[slot].touched = touched;
-  inode.pages[page].cached = slot;
+  inode.pages[page].cache_slot = slot;
   PushFront(slot, kInactive);
   if (++resident_ > capacity_) Shrink();
 }
@@ -74,7 +74,7 @@ void PageCache::Promote(std::uint32_t slot) {
   PushFront(demoted, kInactive);
 }
 
-bool PageCache::Dirty(const Node& node) const {
+bool PageCache::IsDirty(const Node& node) const {
   const Inode* inode = tree_->Find(node.inode);
   return inode->pages[node.page].write_seq > inode->clean_seq;
 }
@@ -84,7 +84,7 @@ void PageCache::Shrink() {
     const List list = lists_[kInactive].size > 1 ? kInactive : kActive;
     const std::uint32_t slot = lists_[list].tail;
     if (slot == 0) return;
-    if (Dirty(nodes_[slot])) {
+    if (IsDirty(nodes_[slot])) {
       Unlink(slot);
       PushFront(slot, list);
       ++dirty;
@@ -95,35 +95,36 @@ void PageCache::Shrink() {
 }
 
 void PageCache::Drop(Inode& inode, std::uint64_t page) {
-  const std::uint32_t slot = inode.pages[page].cached;
+  const std::uint32_t slot = inode.pages[page].cache_slot;
   WR_CHECK(slot != 0);
-  if (Dirty(nodes_[slot])) return;
+  if (IsDirty(nodes_[slot])) return;
   Release(slot);
-  inode.pages[page].cached = 0;
+  inode.pages[page].cache_slot = 0;
   if (inode.lost_units > 0) on_evict_(on_evict_object_, inode, page);
 }
 
 void PageCache::DropClean(Inode& inode) {
   for (std::uint64_t page = 0; page < inode.pages.size(); ++page) {
-    if (inode.pages[page].cached != 0) Drop(inode, page);
+    if (inode.pages[page].cache_slot != 0) Drop(inode, page);
   }
 }
 
 void PageCache::TruncateFrom(Inode& inode, std::uint64_t first) {
   for (std::uint64_t page = first; page < inode.pages.size(); ++page) {
-    if (inode.pages[page].cached != 0) Release(inode.pages[page].cached);
-    inode.pages[page].cached = 0;
+    if (inode.pages[page].cache_slot != 0)
+      Release(inode.pages[page].cache_slot);
+    inode.pages[page].cache_slot = 0;
   }
 }
 
 void PageCache::Clear() {
   nodes_.resize(1);
-  free_.clear();
+  free_slots_.clear();
   lists_[kInactive] = lists_[kActive] = ListEnds{};
   resident_ = 0;
   for (const auto& inode : tree_->inodes()) {
     if (!inode) continue;
-    for (PageState& page : inode->pages) page.cached = 0;
+    for (PageState& page : inode->pages) page.cache_slot = 0;
   }
 }
 
@@ -139,7 +140,7 @@ void ReadAhead::Advise(env::Advice advice) {
       return;
     case env::Advice::kRandom:
       pages_max_ = 0;
-      size_ = async_size_ = 0;
+      window_size_ = async_size_ = 0;
       return;
     case env::Advice::kWillNeed:
     case env::Advice::kDontNeed:
@@ -155,7 +156,8 @@ std::uint64_t ReadAhead::InitialWindow(std::uint64_t count) const {
 }
 
 std::uint64_t ReadAhead::NextWindow() const {
-  const std::uint64_t next = size_ < pages_max_ / 16 ? size_ * 4 : size_ * 2;
+  const std::uint64_t next =
+      window_size_ < pages_max_ / 16 ? window_size_ * 4 : window_size_ * 2;
   return std::min(next, pages_max_);
 }
 
@@ -164,28 +166,28 @@ PageRange ReadAhead::OnMiss(std::uint64_t page, std::uint64_t count) {
                           page == last_page_ || count > pages_max_;
   last_page_ = page + count - 1;
   if (pages_max_ == 0) return {page, count};
-  if (size_ > 0 && page == start_ + size_) {
-    start_ = page;
-    size_ = std::max(NextWindow(), count);
-    async_size_ = size_;
-    return {start_, size_};
+  if (window_size_ > 0 && page == window_start_ + window_size_) {
+    window_start_ = page;
+    window_size_ = std::max(NextWindow(), count);
+    async_size_ = window_size_;
+    return {window_start_, window_size_};
   }
   if (!sequential) return {page, count};
-  start_ = page;
-  size_ = std::max(InitialWindow(count), count);
-  async_size_ = size_ > count ? size_ - count : size_;
-  return {start_, size_};
+  window_start_ = page;
+  window_size_ = std::max(InitialWindow(count), count);
+  async_size_ = window_size_ > count ? window_size_ - count : window_size_;
+  return {window_start_, window_size_};
 }
 
 PageRange ReadAhead::OnTouch(std::uint64_t page, std::uint64_t count) {
   last_page_ = page + count - 1;
-  if (size_ == 0 || pages_max_ == 0) return {};
-  const std::uint64_t marker = start_ + size_ - async_size_;
+  if (window_size_ == 0 || pages_max_ == 0) return {};
+  const std::uint64_t marker = window_start_ + window_size_ - async_size_;
   if (marker < page || marker >= page + count) return {};
-  start_ += size_;
-  size_ = NextWindow();
-  async_size_ = size_;
-  return {start_, size_};
+  window_start_ += window_size_;
+  window_size_ = NextWindow();
+  async_size_ = window_size_;
+  return {window_start_, window_size_};
 }
 
 }  // namespace wringer::sim

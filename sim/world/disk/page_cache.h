@@ -30,7 +30,7 @@ class PageCache {
   // Makes the page resident, or records that it was used again. May evict
   // others.
   void Touch(Inode& inode, std::uint64_t page) {
-    std::uint32_t& slot = inode.pages[page].cached;
+    std::uint32_t& slot = inode.pages[page].cache_slot;
     if (slot == 0) {
       Insert(inode, page, true);
     } else if (nodes_[slot].list == kInactive) {
@@ -40,7 +40,7 @@ class PageCache {
   }
   // Makes the page resident before it is used (read-ahead).
   void Prefetch(Inode& inode, std::uint64_t page) {
-    if (inode.pages[page].cached == 0) Insert(inode, page, false);
+    if (inode.pages[page].cache_slot == 0) Insert(inode, page, false);
   }
   // Evicts pages down to the capacity, unless too many are dirty. Call it after
   // dirty pages became clean.
@@ -82,14 +82,14 @@ class PageCache {
   void Unlink(std::uint32_t slot);
   void Release(std::uint32_t slot);
   void Shrink();
-  bool Dirty(const Node& node) const;
+  bool IsDirty(const Node& node) const;
 
   FileTree* tree_;
   std::uint64_t capacity_;
   EvictHook on_evict_;
   void* on_evict_object_;
   std::vector<Node> nodes_;  // index 0 means no node
-  std::vector<std::uint32_t> free_;
+  std::vector<std::uint32_t> free_slots_;
   ListEnds lists_[2];
   std::uint64_t resident_ = 0;
 };
@@ -111,8 +111,9 @@ struct PageRange {
 };
 
 class ReadAhead {
+  // 128 KiB.
  public:
-  static constexpr std::uint64_t kPagesMax = 32;  // 128 KiB
+  static constexpr std::uint64_t kPagesMax = 32;
 
   // kRandom turns read-ahead off. kSequential doubles the maximum window.
   void Advise(env::Advice advice);
@@ -128,8 +129,8 @@ class ReadAhead {
 
   std::uint64_t pages_max_ = kPagesMax;
   std::uint64_t last_page_ = ~std::uint64_t{0} - 1;
-  std::uint64_t start_ = 0;
-  std::uint64_t size_ = 0;
+  std::uint64_t window_start_ = 0;
+  std::uint64_t window_size_ = 0;
   std::uint64_t async_size_ = 0;
 };
 

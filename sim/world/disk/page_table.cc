@@ -79,7 +79,7 @@ void PageTable::Write(std::uint64_t offset, Slice bytes) {
     const std::uint64_t in_page = offset % kPageBytes;
     const std::uint64_t step =
         std::min<std::uint64_t>(bytes.size(), kPageBytes - in_page);
-    char* page = Mutable(offset / kPageBytes, step == kPageBytes);
+    char* page = MutablePage(offset / kPageBytes, step == kPageBytes);
     std::memcpy(page + in_page, bytes.data(), step);
     offset += step;
     bytes.remove_prefix(step);
@@ -93,14 +93,14 @@ void PageTable::Zero(std::uint64_t low, std::uint64_t high) {
     const std::uint64_t step = std::min(high - low, kPageBytes - in_page);
     if (page >= pages_.size()) return;
     if (step == kPageBytes) pages_[page] = PageRef();
-    if (pages_[page]) std::memset(Mutable(page, false) + in_page, 0, step);
+    if (pages_[page]) std::memset(MutablePage(page, false) + in_page, 0, step);
     low += step;
   }
 }
 
 void PageTable::Xor(std::uint64_t offset, char mask) {
   WR_CHECK(offset < size_);
-  char& byte = Mutable(offset / kPageBytes, false)[offset % kPageBytes];
+  char& byte = MutablePage(offset / kPageBytes, false)[offset % kPageBytes];
   byte = static_cast<char>(byte ^ mask);
 }
 
@@ -110,7 +110,7 @@ std::uint64_t PageTable::pages_held() const {
                     [](const PageRef& page) { return bool(page); }));
 }
 
-char* PageTable::Mutable(std::uint64_t page, bool overwrite) {
+char* PageTable::MutablePage(std::uint64_t page, bool overwrite) {
   if (page >= pages_.size()) pages_.resize(page + 1);
   PageRef& ref = pages_[page];
   if (!ref) {

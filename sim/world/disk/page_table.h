@@ -21,13 +21,14 @@ inline constexpr std::uint64_t PagesFor(std::uint64_t bytes) {
 }
 
 // Bytes of a directory that a name takes on ext4 (ext4_dir_entry_2).
-constexpr std::uint64_t EntryBytes(Slice name) {
+constexpr std::uint64_t DirectoryEntryBytes(Slice name) {
   return 8 + (name.size() + 3) / 4 * 4;
 }
 // True if a directory whose names take `name_bytes` needs another page for
 // `name`. The first page is allocated together with the inode.
-constexpr bool MustGrow(std::uint64_t name_bytes, Slice name) {
-  return (name_bytes + EntryBytes(name)) / kPageBytes > name_bytes / kPageBytes;
+constexpr bool DirectoryMustGrow(std::uint64_t name_bytes, Slice name) {
+  return (name_bytes + DirectoryEntryBytes(name)) / kPageBytes >
+         name_bytes / kPageBytes;
 }
 
 // A reference to a shared page. The count is not atomic, because a simulation
@@ -106,7 +107,7 @@ class PageTable {
   // Returns the page for writing, after copying it if it is shared. If
   // `overwrite` is true, the caller will write the whole page, so its contents
   // may be undefined.
-  char* Mutable(std::uint64_t page, bool overwrite);
+  char* MutablePage(std::uint64_t page, bool overwrite);
 
   std::vector<PageRef> pages_;
   std::uint64_t size_ = 0;

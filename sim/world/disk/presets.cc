@@ -20,14 +20,14 @@ DeviceOptions Hdd7200() {
   // The disk emulates 512-byte sectors ("512e"). The model treats them as
   // physical sectors, so a torn write damages no neighbouring sector.
   d.physical_sector = 512;
-  d.write_op = 100 * kMicrosecond;
+  d.write_overhead = 100 * kMicrosecond;
   d.read_bytes_per_second = d.write_bytes_per_second = 250 * kMegabyte;
   d.seek_min = 500 * kMicrosecond;
   d.seek_max = 16'500 * kMicrosecond;
-  d.rotation = 8'333 * kMicrosecond;
+  d.rotation_time = 8'333 * kMicrosecond;
   // With their cache on, such disks are specified for 350 to 550 random writes
   // of 4 KiB per second. This is the upper figure.
-  d.scattered_write = 1'750 * kMicrosecond;
+  d.scattered_write_time = 1'750 * kMicrosecond;
   d.flush_min = 8 * kMillisecond;
   d.flush_max = 17 * kMillisecond;
   d.flush_bytes_per_second = 100 * kMegabyte;
@@ -42,8 +42,8 @@ DeviceOptions SataSsd() {
   DeviceOptions d;
   d.name = "sata-ssd";
   d.channels = 8;
-  d.read_op = 113 * kMicrosecond;
-  d.write_op = 42 * kMicrosecond;
+  d.read_overhead = 113 * kMicrosecond;
+  d.write_overhead = 42 * kMicrosecond;
   d.read_bytes_per_second = 550 * kMegabyte;
   d.write_bytes_per_second = 500 * kMegabyte;
   d.flush_min = 1 * kMillisecond;
@@ -60,8 +60,8 @@ DeviceOptions NvmeConsumer() {
   DeviceOptions d;
   d.name = "nvme-consumer";
   d.channels = 16;
-  d.read_op = 69 * kMicrosecond;
-  d.write_op = 14 * kMicrosecond;
+  d.read_overhead = 69 * kMicrosecond;
+  d.write_overhead = 14 * kMicrosecond;
   d.read_bytes_per_second = 3500 * kMegabyte;
   d.write_bytes_per_second = 3000 * kMegabyte;
   d.flush_min = 900 * kMicrosecond;
@@ -79,8 +79,8 @@ DeviceOptions NvmeDatacenter() {
   d.name = "nvme-datacenter";
   d.channels = 64;
   d.atomic_write_max = 16 << 10;
-  d.read_op = 74 * kMicrosecond;
-  d.write_op = 14 * kMicrosecond;
+  d.read_overhead = 74 * kMicrosecond;
+  d.write_overhead = 14 * kMicrosecond;
   d.read_bytes_per_second = 7000 * kMegabyte;
   d.write_bytes_per_second = 4300 * kMegabyte;
   d.flush_min = 12 * kMicrosecond;
@@ -98,8 +98,8 @@ DeviceOptions CloudVolume() {
   DeviceOptions d;
   d.name = "cloud-volume";
   d.channels = 16;
-  d.read_op = 600 * kMicrosecond;
-  d.write_op = 600 * kMicrosecond;
+  d.read_overhead = 600 * kMicrosecond;
+  d.write_overhead = 600 * kMicrosecond;
   d.read_bytes_per_second = d.write_bytes_per_second = 250 * kMegabyte;
   d.flush_min = 500 * kMicrosecond;
   d.flush_max = 4 * kMillisecond;
@@ -112,7 +112,7 @@ DeviceOptions CloudVolume() {
 }
 
 // Takes no time; its cache is still volatile, so that syncs still matter.
-DeviceOptions Perfect() {
+DeviceOptions PerfectDevice() {
   DeviceOptions d;
   d.name = "perfect";
   d.cache_bytes = 1 << 30;
@@ -121,7 +121,7 @@ DeviceOptions Perfect() {
 
 std::vector<DeviceOptions> AllPresets() {
   return {Hdd7200(),        SataSsd(),     NvmeConsumer(),
-          NvmeDatacenter(), CloudVolume(), Perfect()};
+          NvmeDatacenter(), CloudVolume(), PerfectDevice()};
 }
 
 }  // namespace
@@ -144,7 +144,7 @@ std::vector<std::string> DevicePresetNames() {
 
 namespace {
 
-DiskProfile Journaled(Slice name) {
+DiskProfile JournaledProfile(Slice name) {
   DiskProfile p;
   p.name = std::string(name);
   p.journal = true;
@@ -155,7 +155,7 @@ DiskProfile Journaled(Slice name) {
 // journal when the data I/O starts, and the new blocks read as zeros until it
 // completes.
 DiskProfile Ext4Ordered() {
-  DiskProfile p = Journaled("ext4-ordered");
+  DiskProfile p = JournaledProfile("ext4-ordered");
   p.delayed_size = true;
   p.size_before_tail = true;
   p.flushes_replacement = true;
@@ -163,7 +163,7 @@ DiskProfile Ext4Ordered() {
 }
 
 DiskProfile Ext4Writeback() {
-  DiskProfile p = Journaled("ext4-writeback");
+  DiskProfile p = JournaledProfile("ext4-writeback");
   p.flushes_replacement = true;
   p.stale_tail = true;
   return p;
@@ -172,7 +172,7 @@ DiskProfile Ext4Writeback() {
 // The size is updated when the data I/O completes. Replacing a file by rename
 // does not force its data to disk, so the file may be empty after a crash.
 DiskProfile XfsLike() {
-  DiskProfile p = Journaled("xfs-like");
+  DiskProfile p = JournaledProfile("xfs-like");
   p.delayed_size = true;
   p.last_page_before_size = true;
   return p;
@@ -182,7 +182,7 @@ DiskProfile XfsLike() {
 // durable. All other changes wait for the periodic commit, every 5 s here (30 s
 // in a real btrfs).
 DiskProfile Btrfs() {
-  DiskProfile p = Journaled("btrfs");
+  DiskProfile p = JournaledProfile("btrfs");
   p.syncs_own_names = true;
   p.delayed_size = true;
   p.last_page_before_size = true;
@@ -199,14 +199,14 @@ DiskProfile PosixStrict() {
   return p;
 }
 
-DiskProfile Raw() {
+DiskProfile RawProfile() {
   DiskProfile p;
   p.name = "raw";
   p.durable_metadata = true;
   return p;
 }
 
-DiskProfile Prefix() {
+DiskProfile PrefixProfile() {
   DiskProfile p;
   p.name = "prefix";
   p.total_order = true;
@@ -215,7 +215,7 @@ DiskProfile Prefix() {
 
 std::vector<DiskProfile> AllProfiles() {
   return {Ext4Ordered(), PosixStrict(), Ext4Writeback(), XfsLike(),
-          Btrfs(),       Raw(),         Prefix()};
+          Btrfs(),       RawProfile(),  PrefixProfile()};
 }
 
 }  // namespace

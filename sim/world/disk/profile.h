@@ -35,8 +35,8 @@ struct DiskProfile {
   // device. Only file contents need syncs.
   bool durable_metadata = false;
   // Changes of names and sizes go into one journal, in order. The journal makes
-  // all of them durable (a commit) at intervals of `flusher_wake`, and at any
-  // sync that needs metadata.
+  // all of them durable (a commit) at intervals of `flusher_interval`, and at
+  // any sync that needs metadata.
   bool journal = false;
   // A sync writes the file or directory and its own names to a separate log
   // (btrfs' log tree). All other names wait for the next commit.
@@ -70,8 +70,8 @@ struct DiskProfile {
   // logical sector and DiskOptions::tear_bytes limit how a write is torn.
   std::uint32_t atomic_bytes = 0;
   SyncFailure sync_failure = SyncFailure::kCleanButLost;
-  Nanos expire = 30 * kSecond;  // written back when dirty for longer
-  Nanos flusher_wake = 5 * kSecond;
+  Nanos dirty_expire_time = 30 * kSecond;  // written back when dirty for longer
+  Nanos flusher_interval = 5 * kSecond;
 };
 
 // kNotFound if there is no such profile.

@@ -19,11 +19,11 @@ absl::StatusOr<DiskOptions> MakeDiskOptions(Slice profile, Slice device) {
 SimDisk::SimDisk(const DiskOptions& options, std::unique_ptr<DiskHost> host)
     : options_(options),
       host_(std::move(host)),
-      device_(options.device, options.seed, options.disk),
+      device_(options.device, options.seed, options.disk_id),
       cache_(&tree_,
              std::max<std::uint64_t>(16, options.cache_bytes / kPageBytes),
              &SimDisk::OnEvict, this),
-      faults_(options.seed, options.disk) {
+      faults_(options.seed, options.disk_id) {
   const std::uint32_t tear = options.tear_bytes;
   WR_CHECK(tear == 0 || (tear <= kPageBytes && kPageBytes % tear == 0));
   WR_CHECK(options.device.logical_sector <= kPageBytes);
@@ -47,9 +47,9 @@ UnitSeq SimDisk::TakeSeq(std::uint64_t n) {
   return std::exchange(next_seq_, next_seq_ + n);
 }
 
-void SimDisk::Trace(UnitSeq seq, const Inode& inode, std::uint64_t offset,
-                    Slice bytes) {
-  if (!options_.traces) return;
+void SimDisk::UpdateTraceHash(UnitSeq seq, const Inode& inode,
+                              std::uint64_t offset, Slice bytes) {
+  if (!options_.keeps_trace_hash) return;
   const std::uint64_t place =
       (offset + 0x9e3779b97f4a7c15u) ^ (std::uint64_t{inode.id.value()} << 40);
   const std::uint64_t what = MulFold(Hash64(bytes) ^ seq, place | 1);
@@ -60,15 +60,16 @@ void SimDisk::NoteDirty(Inode& file) {
   if (options_.profile.durable_metadata && file.size_units > 0) {
     PersistIf(file, [](const FileUnit& unit) { return !unit.is_write(); });
   }
-  if (!file.listed_dirty) {
-    file.listed_dirty = true;
-    // Remove deleted files from dirty_ now and then. Each commit walks this
-    // list, and the flusher cleans it only every few seconds. An engine may
-    // delete thousands of files in that time.
-    if (dirty_.size() % 32 == 31) {
-      std::erase_if(dirty_, [this](InodeId id) { return !tree_.Find(id); });
+  if (!file.in_dirty_list) {
+    file.in_dirty_list = true;
+    // Remove deleted files from dirty_inodes_ now and then. Each commit walks
+    // this list, and the flusher cleans it only every few seconds. An engine
+    // may delete thousands of files in that time.
+    if (dirty_inodes_.size() % 32 == 31) {
+      std::erase_if(dirty_inodes_,
+                    [this](InodeId id) { return !tree_.Find(id); });
     }
-    dirty_.push_back(file.id);
+    dirty_inodes_.push_back(file.id);
   }
   NoteChange();
 }
@@ -80,7 +81,7 @@ void SimDisk::OnNameChanged() {
 
 void SimDisk::ArmFlusher() {
   flusher_armed_ = true;
-  host_->ArmFlusher(this, now() + options_.profile.flusher_wake);
+  host_->ArmFlusher(this, now() + options_.profile.flusher_interval);
 }
 
 // ---------------------------------------------------------------- changes
@@ -89,7 +90,7 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes, bool direct,
                     bool atomic) {
   WR_CHECK(!bytes.empty());
   const std::uint64_t end = offset + bytes.size();
-  if (!file.misreads.empty()) WriteMisreads(file, offset, end);
+  if (!file.misreads.empty()) OverwriteMisreadPages(file, offset, end);
   const std::uint64_t old_size = file.bytes.size();
   if (file.lost_units > 0) RedirtyLostUnits(file, offset, end);
 
@@ -101,18 +102,18 @@ void SimDisk::Write(Inode& file, std::uint64_t offset, Slice bytes, bool direct,
   unit.offset = offset;
   unit.length = bytes.size();
   unit.at = now();
-  unit.extends = end > old_size;
+  unit.extends_file = end > old_size;
   if (offset < old_size) {
-    file.bytes.Read(offset, bytes.size(), &unit.before);
+    file.bytes.Read(offset, bytes.size(), &unit.old_bytes);
   }
   const UnitSeq seq = unit.seq;
   file.bytes.Write(offset, bytes);
   if (end > old_size) {
     LogSize(file, old_size, end);
-    tree_.Charge(file);
+    tree_.UpdateSpaceUsage(file);
   }
   TouchWritten(file, offset, end, seq);
-  Trace(seq, file, offset, bytes);
+  UpdateTraceHash(seq, file, offset, bytes);
   NoteDirty(file);
 }
 
@@ -173,7 +174,7 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   // append is not written back yet. Sizes must be committed in order.
   const bool waits = std::any_of(
       file.units.begin(), file.units.end(), [&](const FileUnit& earlier) {
-        return earlier.is_write() && earlier.extends &&
+        return earlier.is_write() && earlier.extends_file &&
                earlier.state == UnitState::kCached && earlier.offset < old_size;
       });
   LogSize(file, old_size, size);
@@ -181,9 +182,9 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   unit.journaled = size < old_size || !waits;
   if (size < old_size) {
     file.bytes.Read(size, std::max(size, file.bytes.EndOfData()) - size,
-                    &unit.before);
+                    &unit.old_bytes);
     // An undo pads with zeros, so trailing zeros need not be stored.
-    unit.before.resize(unit.before.find_last_not_of('\0') + 1);
+    unit.old_bytes.resize(unit.old_bytes.find_last_not_of('\0') + 1);
     const std::uint64_t pages = PagesFor(size);
     for (std::uint64_t i = pages; i < file.pages.size(); ++i) {
       if (file.pages[i].write_seq <= file.clean_seq) continue;
@@ -195,8 +196,8 @@ void SimDisk::SetSize(Inode& file, std::uint64_t size) {
   }
   file.pages.resize(PagesFor(size));
   file.bytes.Resize(size);
-  tree_.Charge(file);
-  Trace(unit.seq, file, size, "size");
+  tree_.UpdateSpaceUsage(file);
+  UpdateTraceHash(unit.seq, file, size, "size");
   NoteDirty(file);
 }
 
@@ -260,21 +261,21 @@ void SimDisk::OnEvict(void* self, Inode& inode, std::uint64_t page) {
 
 void SimDisk::ProcessKill() {
   ApplyCompletions();
-  ++mount_;
+  ++mount_number_;
   for (std::size_t i = 1; i < tree_.inodes().size(); ++i) {
     Inode* inode = tree_.inodes()[i].get();
-    if (inode == nullptr || inode->opens == 0) continue;
+    if (inode == nullptr || inode->open_count == 0) continue;
     FlushIfRewritten(*inode);
-    inode->opens = 0;
-    tree_.Release(*inode);
+    inode->open_count = 0;
+    tree_.FreeIfUnreferenced(*inode);
   }
 }
 
 void SimDisk::StartMount() {
-  ++mount_;
+  ++mount_number_;
   tree_.RecomputePaths();
   in_flight_.clear();
-  dirty_.clear();
+  dirty_inodes_.clear();
   cache_.Clear();
   device_.Reset(now());
   read_only_ = false;
@@ -286,18 +287,18 @@ void SimDisk::StartMount() {
     if (!inode) continue;
     inode->units.clear();
     inode->misreads.clear();
-    inode->arriving.clear();
+    inode->pending_reads.clear();
     inode->lost_units = inode->size_units = 0;
-    inode->listed_dirty = inode->sticky_error = false;
+    inode->in_dirty_list = inode->sticky_error = false;
     inode->durable_size = inode->bytes.size();
-    inode->reserved = 0;
+    inode->reserved_bytes = 0;
     inode->clean_seq = inode->submitted_seq = next_seq_ - 1;
     inode->dirty_pages = 0;
     inode->error_seq = 0;
     inode->error_seen = true;
     inode->pages.clear();
     inode->pages.resize(PagesFor(inode->bytes.size()));
-    tree_.Charge(*inode);
+    tree_.UpdateSpaceUsage(*inode);
     if (inode->corrupt_ranges.empty()) continue;
     TruncateStaleRanges(*inode, inode->bytes.size());
     ExposeLostWritesInRange(*inode, 0, kWholeFile);

@@ -56,14 +56,14 @@ class DiskHost {
 
 // Which callers get the error of a failed write-back.
 enum class SyncReporting : std::uint8_t {
-  kEachDescription,  // each file open at the time, once (Linux 4.13)
-  kFirstOnly,        // only the first one that syncs
-  kLate,             // the sync after the one that failed (data=journal)
+  kEachOpenFile,  // each file open at the time, once (Linux 4.13)
+  kFirstOnly,     // only the first one that syncs
+  kLate,          // the sync after the one that failed (data=journal)
 };
 
 struct DiskOptions {
   std::uint64_t seed = 0;
-  std::uint64_t disk = 0;  // id of this disk in the run
+  std::uint64_t disk_id = 0;  // id of this disk in the run
   DiskProfile profile;
   DeviceOptions device;
   std::uint64_t capacity_bytes = std::uint64_t{1} << 30;
@@ -82,9 +82,9 @@ struct DiskOptions {
   // False: data that no call waits for stays in the page cache, as if the
   // device finished such writes arbitrarily late.
   bool writes_in_background = true;
-  SyncReporting reporting = SyncReporting::kEachDescription;
-  bool traces = false;       // keeps trace_hash(), for tests
-  Nanos cpu_per_call = 500;  // charged to the caller
+  SyncReporting sync_reporting = SyncReporting::kEachOpenFile;
+  bool keeps_trace_hash = false;  // keeps trace_hash(), for tests
+  Nanos cpu_per_call = 500;       // charged to the caller
   Nanos cpu_per_page = 250;
 };
 
@@ -120,8 +120,8 @@ struct CrashReport {
   std::uint64_t sectors_torn = 0;       // sectors lost from torn writes
   std::uint64_t sectors_corrupted = 0;  // garbage or neighbour damage
   std::uint64_t names_lost = 0;         // changes of names that were undone
-  std::uint64_t lost_after_ignored_sync =
-      0;                           // units that an ignored sync had covered
+  // Units that an ignored sync had covered.
+  std::uint64_t lost_after_ignored_sync = 0;
   std::vector<std::string> files;  // affected, sorted
   std::vector<FileLoss> losses;    // of contents and sizes
 };
@@ -138,7 +138,7 @@ struct MediaReport {
 // The effects of the lost and misdirected writes of one fault.
 struct WriteLosses {
   std::uint64_t lost = 0;         // pages that kept their old bytes
-  std::uint64_t kept = 0;         // lost pages that no later write has repaired
+  std::uint64_t unrepaired = 0;   // lost pages that no later write has repaired
   std::uint64_t overwritten = 0;  // other pages that misdirected writes hit
 };
 
@@ -147,7 +147,7 @@ struct DetectableLoss {
   IoFaultId fault;
   std::string path;
   std::uint64_t offset = 0;
-  bool last = false;  // true if it is at the end of the file
+  bool at_end_of_file = false;  // true if it is at the end of the file
 };
 
 struct DiskStats {
@@ -162,8 +162,8 @@ struct DiskStats {
   std::uint64_t syncs_failed = 0;
   std::uint64_t syncs_ignored = 0;  // acknowledged, but not carried out
   std::uint64_t corrupt_reads = 0;  // reads of corrupted media
-  BusyTime reading;                 // the device had a read request
-  BusyTime syncing;                 // the sync of a file was in progress
+  BusyTime read_time;               // the device had a read request
+  BusyTime sync_time;               // the sync of a file was in progress
 };
 
 class SimDisk {
@@ -226,7 +226,7 @@ class SimDisk {
     on_remove_ = std::move(callback);
   }
   // A hash of the (sequence, inode, offset, bytes) of every change. 0 unless
-  // DiskOptions::traces is set.
+  // DiskOptions::keeps_trace_hash is set.
   std::uint64_t trace_hash() const { return trace_hash_; }
   const DiskOptions& options() const { return options_; }
   const DeviceModel& device() const { return device_; }
@@ -237,7 +237,7 @@ class SimDisk {
   std::uint64_t cached_pages() const { return cache_.resident(); }
   std::uint64_t dirty_pages() const { return dirty_pages_; }
   // Number of the current mount. It changes whenever views become invalid.
-  std::uint64_t mount() const { return mount_; }
+  std::uint64_t mount_number() const { return mount_number_; }
   // True after a failed journal write, until the file system is mounted again.
   bool read_only() {
     ApplyCompletions();
@@ -259,7 +259,7 @@ class SimDisk {
   // While true, the device acknowledges flushes without carrying them out. A
   // later real flush also makes the data of the ignored flushes durable.
   void SetIgnoresSyncs(bool lies) { options_.ignores_syncs = lies; }
-  void SetSlow(std::uint32_t percent) { device_.SetSlow(percent); }
+  void SetSlowdown(std::uint32_t percent) { device_.SetSlowdown(percent); }
   // New requests, and changes of names, wait until `until`.
   void StallUntil(Nanos until) { device_.StallUntil(until); }
 
@@ -311,23 +311,23 @@ class SimDisk {
   friend struct DiskView;
 
   // A request that the device is working on, and the effects of its completion.
-  struct InFlight {
-    enum class Fate : std::uint8_t { kOk, kFails, kFlushIgnored };
-    Nanos issued = 0;
-    Nanos done = 0;
+  struct InFlightRequest {
+    enum class Outcome : std::uint8_t { kOk, kFails, kFlushIgnored };
+    Nanos issued_at = 0;
+    Nanos done_at = 0;
     UnitSeq upto = 0;  // covers units up to here ...
     InodeId inode;     // ... of this file (0: none) ...
     std::uint64_t low = 0;
     std::uint64_t high = 0;  // ... that touch [low, high)
     InodeId directory;       // the directory that is synced; 0: none
-    Fate fate = Fate::kOk;
-    bool flush = false;
-    bool commit = false;
+    Outcome outcome = Outcome::kOk;
+    bool flushes_device = false;
+    bool commits_journal = false;
     bool journal_fails = false;
     IoFaultId fault;             // with kFails; 0: none
     std::uint32_t lose_ppm = 0;  // with kFails
-    IoFaultId lose_write;        // 0: none
-    IoFaultId misdirect;         // 0: none
+    IoFaultId lost_write_fault;  // 0: none
+    IoFaultId misdirect_fault;   // 0: none
 
     // True if this request writes `unit` from the page cache.
     bool Covers(const FileUnit& unit) const {
@@ -359,8 +359,8 @@ class SimDisk {
   }
   void OnNameChanged();  // a name changed
   void ArmFlusher();
-  void Trace(UnitSeq seq, const Inode& inode, std::uint64_t offset,
-             Slice bytes);
+  void UpdateTraceHash(UnitSeq seq, const Inode& inode, std::uint64_t offset,
+                       Slice bytes);
   std::uint64_t FreePages() const;
   Inode* FindFile(Slice path) const;
   void StartMount();
@@ -388,9 +388,9 @@ class SimDisk {
   DirtyExtent CachedExtent(const Inode& file, std::uint64_t low,
                            std::uint64_t high) const;
   Nanos SubmitData(const Inode& file, const DirtyExtent& extent, Nanos at);
-  void Submit(InFlight request);
+  void Submit(InFlightRequest request);
   void DecideRequestOutcome(const Inode& file, DiskOp op, bool has_data,
-                            InFlight* request);
+                            InFlightRequest* request);
   bool JournalPending() const;
   void WriteBackExpiredFiles();
 
@@ -400,14 +400,14 @@ class SimDisk {
     if (!in_flight_.empty()) ApplyCompletionsSlowPath();
   }
   void ApplyCompletionsSlowPath();
-  void Complete(const InFlight& request);
-  void PersistNames(const InFlight& request);
-  void PersistOwnNames(const InFlight& request);
-  void CompleteFailed(Inode& file, const InFlight& request);
+  void Complete(const InFlightRequest& request);
+  void PersistNames(const InFlightRequest& request);
+  void PersistOwnNames(const InFlightRequest& request);
+  void CompleteFailed(Inode& file, const InFlightRequest& request);
   void Persist(Inode& file, UnitSeq upto, std::uint64_t low, std::uint64_t high,
                bool sizes);
-  void MoveToDevice(Inode& file, const InFlight& request);
-  void MarkSyncIgnored(const InFlight& request);
+  void MoveToDevice(Inode& file, const InFlightRequest& request);
+  void MarkSyncIgnored(const InFlightRequest& request);
   void CommitJournal(UnitSeq upto);
   void Destage(Nanos reached_by);
   void PersistIf(Inode& file, absl::FunctionRef<bool(const FileUnit&)> covered);
@@ -416,16 +416,16 @@ class SimDisk {
   void CommitSizes(Inode& file, UnitSeq upto);
   bool AwaitsJournal(const FileUnit& unit) const;
   bool WriteBackInFlight(InodeId file) const;
-  Nanos WriteBackDone(InodeId file, Nanos at) const;
+  Nanos WriteBackDoneAt(InodeId file, Nanos at) const;
   void RecountDirty(Inode& file, UnitSeq upto);
   void RevertAll(Inode& file);
-  void LoseUnits(Inode& file, const InFlight& request);
+  void LoseUnits(Inode& file, const InFlightRequest& request);
   void SplitByPage(Inode& file);
   void RedirtyLostUnits(Inode& file, std::uint64_t low, std::uint64_t high);
-  void RedirtyRewrittenUnits(const InFlight& request);
+  void RedirtyRewrittenUnits(const InFlightRequest& request);
   void RevertLostPage(Inode& file, std::uint64_t page);
   bool AnythingToFlush() const;
-  void LoseOneWrite(Inode& file, const InFlight& request);
+  void LoseOneWrite(Inode& file, const InFlightRequest& request);
   void MisdirectPage(Inode& source, std::uint64_t page, IoFaultId fault);
   void ExposeLostWrite(const Inode& file, MediaCorruption* damage);
   void ExposeLostWritesInRange(Inode& file, std::uint64_t low,
@@ -461,7 +461,8 @@ class SimDisk {
   void ClearCorruption(Inode& file, std::uint64_t low, std::uint64_t high);
   MediaReport CorruptRange(Inode& file, std::uint64_t low, std::uint64_t high,
                            MediaCorruption::Kind kind, IoFaultId fault);
-  bool HasUnits(const Inode& file, std::uint64_t low, std::uint64_t high) const;
+  bool HasUnsyncedWrites(const Inode& file, std::uint64_t low,
+                         std::uint64_t high) const;
   static bool HasCorruption(const Inode& file, std::uint64_t low,
                             std::uint64_t high);
   Inode* DrawCorruptionTarget(Slice path_part, std::uint64_t key,
@@ -491,7 +492,8 @@ class SimDisk {
   // `offset`.
   void ApplyMisreads(Inode& file, std::uint64_t offset, std::string* out);
   // Call it before [low, high) is overwritten.
-  void WriteMisreads(Inode& file, std::uint64_t low, std::uint64_t high);
+  void OverwriteMisreadPages(Inode& file, std::uint64_t low,
+                             std::uint64_t high);
   static void TruncateMisreads(Inode& file, std::uint64_t size);
 
   static void OnFree(void* self, Inode& inode);
@@ -505,17 +507,18 @@ class SimDisk {
   FaultTable faults_;
 
   UnitSeq next_seq_ = 1;
-  std::vector<InodeId> dirty_;  // files with units; may contain freed ids
-  std::vector<InFlight> in_flight_;
+  // Files with units; may contain freed ids.
+  std::vector<InodeId> dirty_inodes_;
+  std::vector<InFlightRequest> in_flight_;
   std::uint64_t dirty_pages_ = 0;
   std::uint64_t device_units_ = 0;  // units in the device's write cache
   bool read_only_ = false;          // a journal write failed
   bool flusher_armed_ = false;
   std::uint64_t filler_bytes_ = 0;
-  std::uint64_t mount_ = 1;
+  std::uint64_t mount_number_ = 1;
   std::uint64_t crashes_ = 0;
   std::uint64_t completions_ = 0;  // completed write requests
-  std::uint64_t losses_ = 0;       // failed or lost writes; input of draws
+  std::uint64_t loss_count_ = 0;   // failed or lost writes; input of draws
   std::uint64_t trace_hash_ = 0;
   std::map<std::uint64_t, std::uint64_t> corrupt_reads_;
   std::map<std::uint64_t, WriteLosses> write_losses_;

@@ -22,9 +22,9 @@ SimFile::SimFile(std::shared_ptr<DiskView> view, Inode* inode,
 }
 
 SimFile::~SimFile() {
-  if (disk().mount() != view_->mount) return;
+  if (disk().mount_number() != view_->mount_number) return;
   disk().ApplyCompletions();
-  if (wrote_) disk().FlushIfRewritten(*inode_);
+  if (has_written_) disk().FlushIfRewritten(*inode_);
   disk().tree_.Close(*inode_);
 }
 
@@ -43,7 +43,7 @@ absl::Status SimFile::CheckAligned(std::uint64_t offset,
 }
 
 absl::Status SimFile::BeginChange(Slice call) {
-  WR_RETURN_IF_ERROR(view_->Enter(call));
+  WR_RETURN_IF_ERROR(view_->CheckValid(call));
   if (view_->admitted) return absl::OkStatus();
   if (options_.read_only) {
     return absl::InvalidArgumentError(
@@ -64,7 +64,7 @@ absl::Status SimFile::BeginChange(Slice call) {
 absl::Status SimFile::ReadAt(std::uint64_t offset, std::size_t n,
                              std::string* out) {
   out->clear();
-  WR_RETURN_IF_ERROR(view_->Enter("ReadAt"));
+  WR_RETURN_IF_ERROR(view_->CheckValid("ReadAt"));
   if (options_.direct) WR_RETURN_IF_ERROR(CheckAligned(offset, n));
   ++disk().stats_.reads;
   WR_RETURN_IF_ERROR(view_->BlockIfHangInjected(DiskOp::kRead, inode_->path));
@@ -75,13 +75,13 @@ absl::Status SimFile::ReadAt(std::uint64_t offset, std::size_t n,
   }
   const std::uint64_t size = inode_->bytes.size();
   if (offset >= size || n == 0) {
-    view_->Charge(0);
+    view_->ChargeCpu(0);
     return absl::OkStatus();
   }
   const std::uint64_t end = std::min<std::uint64_t>(size, offset + n);
   const std::uint64_t first = offset / kPageBytes;
   const std::uint64_t pages = (end - 1) / kPageBytes - first + 1;
-  view_->Charge(pages);
+  view_->ChargeCpu(pages);
   WR_RETURN_IF_ERROR(options_.direct ? ReadDirect(offset, end - offset)
                                      : LoadPages(first, pages));
   if (!inode_->corrupt_ranges.empty()) {
@@ -111,12 +111,12 @@ absl::Status SimFile::ReadDirect(std::uint64_t offset, std::uint64_t n) {
 absl::Status SimFile::LoadPages(std::uint64_t first, std::uint64_t count) {
   const std::uint64_t end = first + count;
   std::uint64_t missing = first;
-  while (missing < end && inode_->pages[missing].cached != 0) {
+  while (missing < end && inode_->pages[missing].cache_slot != 0) {
     disk().cache_.Touch(*inode_, missing);
     ++missing;
   }
   if (missing < end) return ReadFromDevice(missing, end);
-  if (!inode_->arriving.empty()) {
+  if (!inode_->pending_reads.empty()) {
     WR_RETURN_IF_ERROR(AwaitPendingReads(first, end));
   }
   StartReadAhead(read_ahead_.OnTouch(first, count));
@@ -136,7 +136,7 @@ absl::Status SimFile::ReadFromDevice(std::uint64_t missing, std::uint64_t end) {
       disk().CheckMedia(*inode_, missing * kPageBytes, end * kPageBytes, true));
   for (std::uint64_t page = missing; page < stop; ++page) {
     if (page >= inode_->pages.size()) break;
-    if (inode_->pages[page].cached != 0) continue;
+    if (inode_->pages[page].cache_slot != 0) continue;
     // Errors on pages that were only read ahead are ignored: the pages stay
     // absent.
     const std::uint64_t low = page * kPageBytes;
@@ -153,11 +153,11 @@ void SimFile::StartReadAhead(PageRange range) {
   const std::uint64_t end =
       std::min(range.first + range.count, PagesFor(inode_->bytes.size()));
   std::uint64_t first = range.first;
-  while (first < end && inode_->pages[first].cached != 0) ++first;
+  while (first < end && inode_->pages[first].cache_slot != 0) ++first;
   if (first >= end) return;
   disk().stats_.pages_read_ahead += end - first;
   const Nanos done = disk().StartRead(*inode_, first, end - first);
-  inode_->arriving.push_back({first, end, done});
+  inode_->pending_reads.push_back({first, end, done});
   disk().OnPagesRead(*inode_, first, end, /*wanted=*/first).IgnoreError();
   for (std::uint64_t page = first; page < end; ++page) {
     const std::uint64_t low = page * kPageBytes;
@@ -169,11 +169,12 @@ void SimFile::StartReadAhead(PageRange range) {
 absl::Status SimFile::AwaitPendingReads(std::uint64_t first,
                                         std::uint64_t end) {
   const Nanos now = disk().now();
-  std::erase_if(inode_->arriving,
-                [now](const PendingPageRead& a) { return a.at <= now; });
+  std::erase_if(inode_->pending_reads, [now](const PendingPageRead& a) {
+    return a.arrives_at <= now;
+  });
   Nanos at = now;
-  for (const PendingPageRead& a : inode_->arriving) {
-    if (a.first < end && a.end > first) at = std::max(at, a.at);
+  for (const PendingPageRead& a : inode_->pending_reads) {
+    if (a.first < end && a.end > first) at = std::max(at, a.arrives_at);
   }
   return view_->WaitUntil(at);
 }
@@ -205,7 +206,7 @@ absl::Status SimFile::LoadPartlyWrittenPages(std::uint64_t offset,
     const std::uint64_t low = page * kPageBytes;
     const std::uint64_t high = std::min(low + kPageBytes, size);
     return low < size && (offset > low || end < high) &&
-           inode_->pages[page].cached == 0;
+           inode_->pages[page].cache_slot == 0;
   };
   if (partial(first)) WR_RETURN_IF_ERROR(ReadFromDevice(first, first + 1));
   if (last != first && partial(last)) {
@@ -237,7 +238,7 @@ absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool direct,
   if (atomic && fits.size() < bytes.size()) fits = Slice();
   if (!fits.empty()) {
     const std::uint64_t end = offset + fits.size();
-    view_->Charge(PagesFor(fits.size()));
+    view_->ChargeCpu(PagesFor(fits.size()));
     if (!options_.direct && !view_->admitted && offset < inode_->bytes.size()) {
       WR_RETURN_IF_ERROR(LoadPartlyWrittenPages(offset, end));
     }
@@ -245,7 +246,7 @@ absl::Status SimFile::Write(std::uint64_t offset, Slice bytes, bool direct,
            : disk().WriteBuffered(*inode_, offset, fits);
     disk().stats_.bytes_written += fits.size();
     if (disk().on_write_) disk().on_write_(inode_->path, fits);
-    wrote_ = true;
+    has_written_ = true;
     if (options_.direct) WR_RETURN_IF_ERROR(WriteDirect(offset, end));
     if (options_.data_sync) {
       WR_RETURN_IF_ERROR(SyncRange(offset, end, false));
@@ -271,33 +272,33 @@ absl::Status SimFile::WriteDirect(std::uint64_t offset, std::uint64_t end) {
 
 absl::Status SimFile::Truncate(std::uint64_t size) {
   WR_RETURN_IF_ERROR(BeginChange("truncate"));
-  view_->Charge(0);
+  view_->ChargeCpu(0);
   WR_RETURN_IF_ERROR(view_->WaitUntil(disk().device_.stalled_until()));
   disk().SetSize(*inode_, size);
-  if (size < inode_->reserved) {
-    inode_->reserved = size;
-    disk().tree_.Charge(*inode_);
+  if (size < inode_->reserved_bytes) {
+    inode_->reserved_bytes = size;
+    disk().tree_.UpdateSpaceUsage(*inode_);
   }
   return absl::OkStatus();
 }
 
 absl::Status SimFile::Allocate(std::uint64_t size) {
   WR_RETURN_IF_ERROR(BeginChange("allocate"));
-  view_->Charge(0);
+  view_->ChargeCpu(0);
   if (PagesFor(size) > inode_->charged_pages + disk().FreePages()) {
     ++disk().stats_.no_space_errors;
     return absl::ResourceExhaustedError(
         absl::StrCat("allocate ", inode_->path, ": no space left on device"));
   }
-  inode_->reserved = std::max(inode_->reserved, size);
-  disk().tree_.Charge(*inode_);
+  inode_->reserved_bytes = std::max(inode_->reserved_bytes, size);
+  disk().tree_.UpdateSpaceUsage(*inode_);
   return absl::OkStatus();
 }
 
 // ----------------------------------------------------------------- syncing
 
 absl::Status SimFile::TakeError() {
-  const SyncReporting reporting = disk().options().reporting;
+  const SyncReporting reporting = disk().options().sync_reporting;
   const bool told_another =
       reporting == SyncReporting::kFirstOnly && inode_->error_seen;
   if (reported_error_seq_ == inode_->error_seq) return absl::OkStatus();
@@ -311,7 +312,7 @@ absl::Status SimFile::TakeError() {
 
 absl::Status SimFile::SyncRange(std::uint64_t low, std::uint64_t high,
                                 bool full, UnitSeq upto) {
-  const bool late = disk().options().reporting == SyncReporting::kLate;
+  const bool late = disk().options().sync_reporting == SyncReporting::kLate;
   const absl::Status earlier = late ? TakeError() : absl::OkStatus();
   WR_RETURN_IF_ERROR(
       view_->WaitUntil(disk().StartSync(*inode_, low, high, full, upto)));
@@ -319,21 +320,21 @@ absl::Status SimFile::SyncRange(std::uint64_t low, std::uint64_t high,
 }
 
 absl::Status SimFile::SyncFile(bool full) {
-  WR_RETURN_IF_ERROR(view_->Enter(full ? "Sync" : "DataSync"));
+  WR_RETURN_IF_ERROR(view_->CheckValid(full ? "Sync" : "DataSync"));
   if (disk().read_only_) return Error("sync", "read-only file system");
   WR_RETURN_IF_ERROR(view_->BlockIfHangInjected(DiskOp::kSync, inode_->path));
-  view_->Charge(0);
+  view_->ChargeCpu(0);
   return SyncRange(0, SimDisk::kWholeFile, full);
 }
 
 absl::Status SimFile::SyncUpTo(UnitSeq upto, bool full, std::uint64_t low,
                                std::uint64_t high) {
-  WR_RETURN_IF_ERROR(view_->Enter("Sync"));
+  WR_RETURN_IF_ERROR(view_->CheckValid("Sync"));
   return SyncRange(low, high, full, upto);
 }
 
-bool SimFile::SyncExceeds(UnitSeq upto, std::uint64_t low,
-                          std::uint64_t high) const {
+bool SimFile::SyncExceedsRange(UnitSeq upto, std::uint64_t low,
+                               std::uint64_t high) const {
   const bool whole =
       inode_->size_units > 0 && disk().options().profile.last_page_before_size;
   for (const FileUnit& unit : inode_->units) {
@@ -345,7 +346,7 @@ bool SimFile::SyncExceeds(UnitSeq upto, std::uint64_t low,
 }
 
 void SimFile::SetAttributes(std::string attributes) {
-  if (!view_->Live() || attributes == inode_->attributes) return;
+  if (!view_->IsValid() || attributes == inode_->attributes) return;
   const UnitSeq seq = disk().TakeSeq(1);
   if (disk().tree_.SetAttributes(*inode_, std::move(attributes), seq)) {
     disk().OnNameChanged();
@@ -353,15 +354,16 @@ void SimFile::SetAttributes(std::string attributes) {
 }
 
 void SimFile::NoteClosed() {
-  if (view_->Live()) disk().FlushIfRewritten(*inode_);
+  if (view_->IsValid()) disk().FlushIfRewritten(*inode_);
 }
 
 std::uint64_t SimFile::Size() const {
-  return disk().mount() == view_->mount ? inode_->bytes.size() : 0;
+  return disk().mount_number() == view_->mount_number ? inode_->bytes.size()
+                                                      : 0;
 }
 
 void SimFile::Advise(env::Advice advice) {
-  if (!view_->Live()) return;
+  if (!view_->IsValid()) return;
   read_ahead_.Advise(advice);
   if (advice == env::Advice::kDontNeed) disk().cache_.DropClean(*inode_);
   if (advice == env::Advice::kWillNeed) {

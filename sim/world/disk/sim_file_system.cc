@@ -7,8 +7,8 @@
 
 namespace wringer::sim {
 
-absl::Status DiskView::Enter(Slice call) const {
-  if (Live()) [[likely]] {
+absl::Status DiskView::CheckValid(Slice call) const {
+  if (IsValid()) [[likely]] {
     disk->ApplyCompletions();
     return absl::OkStatus();
   }
@@ -20,7 +20,7 @@ absl::Status DiskView::Enter(Slice call) const {
 absl::Status DiskView::WaitUntil(Nanos at) const {
   if (at > disk->now()) {
     caller->WaitUntil(at, disk->device().requests());
-    if (disk->mount() != mount) {
+    if (disk->mount_number() != mount_number) {
       return absl::UnavailableError("the disk was mounted again meanwhile");
     }
   }
@@ -37,7 +37,7 @@ absl::Status DiskView::BlockIfHangInjected(DiskOp op, Slice path) const {
       absl::StrCat("a call on ", path, " never returns (fault ", id, ")"));
 }
 
-void DiskView::Charge(std::uint64_t pages) const {
+void DiskView::ChargeCpu(std::uint64_t pages) const {
   const DiskOptions& options = disk->options();
   caller->Charge(options.cpu_per_call +
                  options.cpu_per_page * static_cast<Nanos>(pages));
@@ -47,14 +47,14 @@ SimFileSystem::SimFileSystem(SimDisk* disk, std::unique_ptr<DiskCaller> caller)
     : view_(std::make_shared<DiskView>()) {
   view_->disk = disk;
   view_->caller = std::move(caller);
-  view_->mount = disk->mount();
+  view_->mount_number = disk->mount_number();
 }
 
 // Runs the checks before a change of a name. Waits while the disk is stalled.
 absl::Status SimFileSystem::BeginChange(Slice call, Slice path) {
-  WR_RETURN_IF_ERROR(view_->Enter(call));
+  WR_RETURN_IF_ERROR(view_->CheckValid(call));
   if (view_->admitted) return absl::OkStatus();
-  view_->Charge(0);
+  view_->ChargeCpu(0);
   SimDisk& disk = *view_->disk;
   WR_RETURN_IF_ERROR(view_->BlockIfHangInjected(DiskOp::kMetadata, path));
   WR_RETURN_IF_ERROR(view_->WaitUntil(disk.device_.stalled_until()));
@@ -80,12 +80,14 @@ absl::Status SimFileSystem::BeginLookup(Slice call, Slice path) {
       call, " ", path, ": I/O error (fault ", fault->id.value(), ")"));
 }
 
-absl::Status SimFileSystem::CheckSpace(Slice call, const FileTree::Place& place,
+absl::Status SimFileSystem::CheckSpace(Slice call,
+                                       const FileTree::PathEntry& place,
                                        bool new_inode) const {
   SimDisk& disk = *view_->disk;
   if (view_->admitted) return absl::OkStatus();
   if (place.target != nullptr || disk.FreePages() > 0) return absl::OkStatus();
-  if (!new_inode && !MustGrow(place.directory->name_bytes, place.name)) {
+  if (!new_inode &&
+      !DirectoryMustGrow(place.directory->name_bytes, place.name)) {
     return absl::OkStatus();
   }
   ++disk.stats_.no_space_errors;
@@ -97,35 +99,35 @@ absl::Status SimFileSystem::AdmitName(Slice path, Slice old_path,
                                       bool needs_space) {
   WR_RETURN_IF_ERROR(BeginChange("change", old_path));
   if (!needs_space) return absl::OkStatus();
-  return CheckSpace(path, FileTree::Place(), /*new_inode=*/true);
+  return CheckSpace(path, FileTree::PathEntry(), /*new_inode=*/true);
 }
 
-absl::StatusOr<Inode*> SimFileSystem::CreateFile(Slice path,
-                                                 const FileTree::Place& place) {
+absl::StatusOr<Inode*> SimFileSystem::CreateFile(
+    Slice path, const FileTree::PathEntry& place) {
   SimDisk& disk = *view_->disk;
   WR_RETURN_IF_ERROR(CheckSpace("create", place, true));
   Inode& inode = disk.tree_.Create(false);
   inode.path = std::string(path);
   const UnitSeq seq = disk.TakeSeq(1);
   disk.tree_.Add(*place.directory, place.name, inode, seq);
-  disk.Trace(seq, inode, 0, place.name);
+  disk.UpdateTraceHash(seq, inode, 0, place.name);
   disk.OnNameChanged();
   return &inode;
 }
 
 absl::StatusOr<std::unique_ptr<env::File>> SimFileSystem::Open(
     Slice path, const env::OpenOptions& options) {
-  WR_RETURN_IF_ERROR(view_->Enter("Open"));
+  WR_RETURN_IF_ERROR(view_->CheckValid("Open"));
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(FileTree::Place place, disk.tree_.ResolvePlace(path));
+  WR_ASSIGN_OR_RETURN(FileTree::PathEntry place, disk.tree_.ResolveEntry(path));
   const bool changes =
       (place.target == nullptr && options.create) || options.truncate;
   if (changes) {
     WR_RETURN_IF_ERROR(BeginChange("open", path));
-    WR_ASSIGN_OR_RETURN(place, disk.tree_.ResolvePlace(path));
+    WR_ASSIGN_OR_RETURN(place, disk.tree_.ResolveEntry(path));
   } else {
     WR_RETURN_IF_ERROR(BeginLookup("open", path));
-    view_->Charge(0);
+    view_->ChargeCpu(0);
   }
   if (place.target == nullptr) {
     if (!options.create) {
@@ -149,8 +151,8 @@ absl::StatusOr<std::unique_ptr<env::File>> SimFileSystem::Open(
 absl::Status SimFileSystem::Remove(Slice path) {
   WR_RETURN_IF_ERROR(BeginChange("remove", path));
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(const FileTree::Place place,
-                      disk.tree_.ResolvePlace(path));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry place,
+                      disk.tree_.ResolveEntry(path));
   if (place.target == nullptr) {
     return absl::NotFoundError(absl::StrCat("no such file: ", path));
   }
@@ -159,15 +161,15 @@ absl::Status SimFileSystem::Remove(Slice path) {
         absl::StrCat("directory is not empty: ", path));
   }
   const UnitSeq seq = disk.TakeSeq(1);
-  disk.Trace(seq, *place.target, 1, place.name);
+  disk.UpdateTraceHash(seq, *place.target, 1, place.name);
   if (disk.on_remove_) disk.on_remove_(place.target->path);
   disk.tree_.Remove(*place.directory, place.name, seq);
   disk.OnNameChanged();
   return absl::OkStatus();
 }
 
-absl::Status SimFileSystem::CheckRename(const FileTree::Place& from,
-                                        const FileTree::Place& to) const {
+absl::Status SimFileSystem::CheckRename(const FileTree::PathEntry& from,
+                                        const FileTree::PathEntry& to) const {
   if (from.target == nullptr) {
     return absl::NotFoundError(absl::StrCat("no such file: ", from.name));
   }
@@ -189,17 +191,17 @@ absl::Status SimFileSystem::CheckRename(const FileTree::Place& from,
 absl::Status SimFileSystem::Rename(Slice from, Slice to) {
   WR_RETURN_IF_ERROR(BeginChange("rename", from));
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(const FileTree::Place source,
-                      disk.tree_.ResolvePlace(from));
-  WR_ASSIGN_OR_RETURN(const FileTree::Place target,
-                      disk.tree_.ResolvePlace(to));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry source,
+                      disk.tree_.ResolveEntry(from));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry target,
+                      disk.tree_.ResolveEntry(to));
   WR_RETURN_IF_ERROR(CheckRename(source, target));
   if (source.target == target.target) return absl::OkStatus();
   WR_RETURN_IF_ERROR(CheckSpace("rename to", target, false));
   const bool replaces =
       target.target != nullptr && !source.target->is_directory;
   const UnitSeq seq = disk.TakeSeq(1);
-  disk.Trace(seq, *source.target, 2, target.name);
+  disk.UpdateTraceHash(seq, *source.target, 2, target.name);
   disk.tree_.Rename(source, target, seq);
   source.target->path = std::string(to);
   if (source.target->is_directory) disk.tree_.RecomputePaths();
@@ -220,14 +222,14 @@ absl::Status SimFileSystem::Link(Slice from, Slice to) {
 
 absl::Status SimFileSystem::AddName(Inode& inode, Slice path) {
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(const FileTree::Place place,
-                      disk.tree_.ResolvePlace(path));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry place,
+                      disk.tree_.ResolveEntry(path));
   if (place.target != nullptr) {
     return absl::AlreadyExistsError(absl::StrCat("exists: ", path));
   }
   WR_RETURN_IF_ERROR(CheckSpace("link", place, false));
   const UnitSeq seq = disk.TakeSeq(1);
-  disk.Trace(seq, inode, 3, place.name);
+  disk.UpdateTraceHash(seq, inode, 3, place.name);
   disk.tree_.Add(*place.directory, place.name, inode, seq);
   disk.OnNameChanged();
   return absl::OkStatus();
@@ -236,8 +238,10 @@ absl::Status SimFileSystem::AddName(Inode& inode, Slice path) {
 absl::Status SimFileSystem::Exchange(Slice a, Slice b) {
   WR_RETURN_IF_ERROR(BeginChange("exchange", a));
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(const FileTree::Place first, disk.tree_.ResolvePlace(a));
-  WR_ASSIGN_OR_RETURN(const FileTree::Place second, disk.tree_.ResolvePlace(b));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry first,
+                      disk.tree_.ResolveEntry(a));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry second,
+                      disk.tree_.ResolveEntry(b));
   if (first.target == nullptr || second.target == nullptr) {
     return absl::NotFoundError(absl::StrCat("exchange of ", a, " and ", b));
   }
@@ -247,7 +251,7 @@ absl::Status SimFileSystem::Exchange(Slice a, Slice b) {
     return absl::InvalidArgumentError("exchange of a directory and its own");
   }
   const UnitSeq seq = disk.TakeSeq(1);
-  disk.Trace(seq, *first.target, 5, second.name);
+  disk.UpdateTraceHash(seq, *first.target, 5, second.name);
   disk.tree_.Exchange(first, second, seq);
   first.target->path = std::string(b);
   second.target->path = std::string(a);
@@ -275,15 +279,15 @@ absl::Status SimFileSystem::LinkFile(const SimFile& file, Slice path) {
 absl::Status SimFileSystem::MoveIn(const SimFile& file, Slice path) {
   WR_RETURN_IF_ERROR(BeginChange("rename to", path));
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(const FileTree::Place place,
-                      disk.tree_.ResolvePlace(path));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry place,
+                      disk.tree_.ResolveEntry(path));
   if (place.target == nullptr) return LinkFile(file, path);
   if (place.target->is_directory) {
     return absl::InvalidArgumentError(absl::StrCat("a directory: ", path));
   }
   Inode& inode = *file.inode_;
   const UnitSeq seq = disk.TakeSeq(1);
-  disk.Trace(seq, inode, 2, place.name);
+  disk.UpdateTraceHash(seq, inode, 2, place.name);
   disk.tree_.Add(*place.directory, place.name, inode, seq);
   inode.path = std::string(path);
   disk.FlushReplacement(inode);
@@ -306,8 +310,8 @@ absl::Status SimFileSystem::SetAttributes(Slice path, std::string attributes) {
 absl::Status SimFileSystem::MakeDirectory(Slice path) {
   WR_RETURN_IF_ERROR(BeginChange("mkdir", path));
   SimDisk& disk = *view_->disk;
-  WR_ASSIGN_OR_RETURN(const FileTree::Place place,
-                      disk.tree_.ResolvePlace(path));
+  WR_ASSIGN_OR_RETURN(const FileTree::PathEntry place,
+                      disk.tree_.ResolveEntry(path));
   if (place.target != nullptr) {
     return absl::AlreadyExistsError(absl::StrCat("exists: ", path));
   }
@@ -316,29 +320,29 @@ absl::Status SimFileSystem::MakeDirectory(Slice path) {
   inode.path = std::string(path);
   const UnitSeq seq = disk.TakeSeq(1);
   disk.tree_.Add(*place.directory, place.name, inode, seq);
-  disk.Trace(seq, inode, 4, place.name);
+  disk.UpdateTraceHash(seq, inode, 4, place.name);
   disk.OnNameChanged();
   return absl::OkStatus();
 }
 
 absl::StatusOr<std::vector<std::string>> SimFileSystem::List(Slice path) {
-  WR_RETURN_IF_ERROR(view_->Enter("List"));
+  WR_RETURN_IF_ERROR(view_->CheckValid("List"));
   WR_RETURN_IF_ERROR(BeginLookup("list", path));
   WR_ASSIGN_OR_RETURN(const Inode* inode, view_->disk->tree_.Resolve(path));
   if (!inode->is_directory) {
     return absl::InvalidArgumentError(absl::StrCat("not a directory: ", path));
   }
-  view_->Charge(0);
+  view_->ChargeCpu(0);
   std::vector<std::string> names;
   for (const auto& [name, id] : inode->entries) names.push_back(name);
   return names;
 }
 
 absl::StatusOr<env::FileStat> SimFileSystem::Stat(Slice path) {
-  WR_RETURN_IF_ERROR(view_->Enter("Stat"));
+  WR_RETURN_IF_ERROR(view_->CheckValid("Stat"));
   WR_RETURN_IF_ERROR(BeginLookup("stat", path));
   WR_ASSIGN_OR_RETURN(const Inode* inode, view_->disk->tree_.Resolve(path));
-  view_->Charge(0);
+  view_->ChargeCpu(0);
   env::FileStat stat;
   stat.size = inode->bytes.size();
   stat.is_directory = inode->is_directory;
@@ -360,7 +364,7 @@ absl::Status SimFileSystem::SyncDirectoryUpTo(Slice path, UnitSeq upto) {
   // sync, or an earlier failure that was not reported to any caller.
   const std::uint64_t heard =
       inode->error_seen ? inode->error_seq : inode->error_seq - 1;
-  ++inode->opens;
+  ++inode->open_count;
   const absl::Status waited =
       view_->WaitUntil(disk.StartDirectorySync(*inode, upto));
   if (!waited.ok()) return waited;

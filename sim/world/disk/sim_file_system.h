@@ -32,7 +32,7 @@ class DiskCaller {
   virtual void BlockUntilKilled() = 0;
   virtual void Charge(Nanos cpu) = 0;
   // True while the incarnation for which this view was made runs.
-  virtual bool Live() const = 0;
+  virtual bool IsAlive() const = 0;
   virtual void RecordDefect(Slice what) = 0;
 };
 
@@ -40,18 +40,20 @@ class DiskCaller {
 struct DiskView {
   SimDisk* disk = nullptr;
   std::unique_ptr<DiskCaller> caller;
-  std::uint64_t mount = 0;
+  std::uint64_t mount_number = 0;
   bool admitted = false;  // see SimFileSystem::set_admitted
 
-  bool Live() const { return disk->mount() == mount && caller->Live(); }
+  bool IsValid() const {
+    return disk->mount_number() == mount_number && caller->IsAlive();
+  }
   // If this view is invalid, records a defect and returns kUnavailable.
-  absl::Status Enter(Slice call) const;
+  absl::Status CheckValid(Slice call) const;
   // Blocks until `at`. May yield. kUnavailable if the view became invalid
   // meanwhile.
   absl::Status WaitUntil(Nanos at) const;
   // Does not return if a fault makes this call hang.
   absl::Status BlockIfHangInjected(DiskOp op, Slice path) const;
-  void Charge(std::uint64_t pages) const;
+  void ChargeCpu(std::uint64_t pages) const;
 };
 
 class SimFile;
@@ -103,13 +105,14 @@ class SimFileSystem final : public env::FileSystem {
   absl::Status AddName(Inode& inode, Slice path);
   // Returns kResourceExhausted if the disk is full and the call needs space,
   // either for a new inode or for another page of the directory.
-  absl::Status CheckSpace(Slice call, const FileTree::Place& place,
+  absl::Status CheckSpace(Slice call, const FileTree::PathEntry& place,
                           bool new_inode) const;
   absl::Status BeginChange(Slice call, Slice path);
   absl::Status BeginLookup(Slice call, Slice path);
-  absl::Status CheckRename(const FileTree::Place& from,
-                           const FileTree::Place& to) const;
-  absl::StatusOr<Inode*> CreateFile(Slice path, const FileTree::Place& place);
+  absl::Status CheckRename(const FileTree::PathEntry& from,
+                           const FileTree::PathEntry& to) const;
+  absl::StatusOr<Inode*> CreateFile(Slice path,
+                                    const FileTree::PathEntry& place);
 
   std::shared_ptr<DiskView> view_;
 };
@@ -148,7 +151,8 @@ class SimFile final : public env::File {
   // True if SyncUpTo with these arguments would also make bytes outside [low,
   // high) durable. The disk syncs a write only as a whole, and on XFS and
   // btrfs a new size only together with all its data.
-  bool SyncExceeds(UnitSeq upto, std::uint64_t low, std::uint64_t high) const;
+  bool SyncExceedsRange(UnitSeq upto, std::uint64_t low,
+                        std::uint64_t high) const;
   // As SimFileSystem::SetAttributes.
   void SetAttributes(std::string attributes);
   // The program closed the file, although this object stays open.
@@ -187,7 +191,7 @@ class SimFile final : public env::File {
   Inode* inode_;  // valid while the view's mount lasts
   env::OpenOptions options_;
   std::uint64_t reported_error_seq_;
-  bool wrote_ = false;
+  bool has_written_ = false;
   ReadAhead read_ahead_;
 };
 

@@ -11,9 +11,9 @@
 
 namespace wringer::sim {
 
-void SimDisk::CompleteFailed(Inode& file, const InFlight& request) {
+void SimDisk::CompleteFailed(Inode& file, const InFlightRequest& request) {
   ++stats_.syncs_failed;
-  ++losses_;
+  ++loss_count_;
   ++file.error_seq;
   file.error_seen = false;
   file.error_fault = request.fault;
@@ -53,11 +53,11 @@ void SimDisk::SplitByPage(Inode& file) {
       piece.length = end - at;
       piece.at = unit.at;
       piece.state = unit.state;
-      piece.extends = unit.extends;
+      piece.extends_file = unit.extends_file;
       piece.direct = unit.direct;
-      piece.promised = unit.promised;
-      if (at - unit.offset < unit.before.size()) {
-        piece.before = unit.before.substr(at - unit.offset, end - at);
+      piece.sync_ignored = unit.sync_ignored;
+      if (at - unit.offset < unit.old_bytes.size()) {
+        piece.old_bytes = unit.old_bytes.substr(at - unit.offset, end - at);
       }
       if (unit.state == UnitState::kDevice) ++device_units_;
       if (unit.state == UnitState::kLost) ++file.lost_units;
@@ -73,10 +73,10 @@ void SimDisk::SplitByPage(Inode& file) {
 // Each page of the failed request is lost with probability `lose_ppm`; the
 // others are written. The new size stays and is committed later without its
 // data, as in ext4 with the option data_err=ignore.
-void SimDisk::LoseUnits(Inode& file, const InFlight& request) {
+void SimDisk::LoseUnits(Inode& file, const InFlightRequest& request) {
   SplitByPage(file);
-  const Random draws(options_.seed, Purpose("disk.sync_loss"), options_.disk,
-                     losses_);
+  const Random draws(options_.seed, PurposeId("disk.sync_loss"),
+                     options_.disk_id, loss_count_);
   const auto lost_page = [&](const FileUnit& unit) {
     return draws.At(unit.offset / kPageBytes).Chance(request.lose_ppm);
   };
@@ -101,7 +101,7 @@ void SimDisk::RevertAll(Inode& file) {
   RecountDirty(file, next_seq_ - 1);
   cache_.TruncateFrom(file, PagesFor(cut));
   file.pages.resize(PagesFor(file.bytes.size()));
-  tree_.Charge(file);
+  tree_.UpdateSpaceUsage(file);
 }
 
 // A write made these pages dirty again, so the lost bytes in them will be
@@ -121,7 +121,7 @@ void SimDisk::RedirtyLostUnits(Inode& file, std::uint64_t low,
 
 // Writes that were made while `request` was running keep their pages dirty, so
 // the bytes that it lost in these pages will be written too.
-void SimDisk::RedirtyRewrittenUnits(const InFlight& request) {
+void SimDisk::RedirtyRewrittenUnits(const InFlightRequest& request) {
   Inode* file = tree_.Find(request.inode);
   if (file == nullptr || file->lost_units == 0) return;
   for (const FileUnit& unit : file->units) {
@@ -157,9 +157,9 @@ void SimDisk::RevertLostPage(Inode& file, std::uint64_t page) {
 // listed in detectable_losses().
 
 // Chooses a random page among those that `request` writes, and loses it.
-void SimDisk::LoseOneWrite(Inode& file, const InFlight& request) {
+void SimDisk::LoseOneWrite(Inode& file, const InFlightRequest& request) {
   SplitByPage(file);
-  ++losses_;
+  ++loss_count_;
   std::vector<std::uint64_t> pages;
   for (const FileUnit& unit : file.units) {
     if (request.Covers(unit)) pages.push_back(unit.offset / kPageBytes);
@@ -167,8 +167,9 @@ void SimDisk::LoseOneWrite(Inode& file, const InFlight& request) {
   if (pages.empty()) return;
   std::sort(pages.begin(), pages.end());
   pages.erase(std::unique(pages.begin(), pages.end()), pages.end());
-  const Random draws(options_.seed, Purpose("disk.lose_write"), options_.disk);
-  const std::uint64_t page = pages[draws.At(losses_).Below(pages.size())];
+  const Random draws(options_.seed, PurposeId("disk.lose_write"),
+                     options_.disk_id);
+  const std::uint64_t page = pages[draws.At(loss_count_).Below(pages.size())];
   std::uint64_t low = kWholeFile;
   std::uint64_t high = 0;
   for (FileUnit& unit : file.units) {
@@ -178,8 +179,9 @@ void SimDisk::LoseOneWrite(Inode& file, const InFlight& request) {
     low = std::min(low, unit.offset);
     high = std::max(high, unit.end());
   }
-  const bool misdirected = request.misdirect != IoFaultId();
-  const IoFaultId fault = misdirected ? request.misdirect : request.lose_write;
+  const bool misdirected = request.misdirect_fault != IoFaultId();
+  const IoFaultId fault =
+      misdirected ? request.misdirect_fault : request.lost_write_fault;
   file.corrupt_ranges.push_back(
       {fault, low, high - low, MediaCorruption::Kind::kStale});
   ++write_losses_[fault.value()].lost;
@@ -191,8 +193,10 @@ void SimDisk::MisdirectPage(Inode& source, std::uint64_t page,
                             IoFaultId fault) {
   const std::vector<PageLocation> victims = DurablePagesExcept(source, page);
   if (victims.empty()) return;
-  const Random draws(options_.seed, Purpose("disk.misdirect"), options_.disk);
-  const PageLocation victim = victims[draws.At(losses_).Below(victims.size())];
+  const Random draws(options_.seed, PurposeId("disk.misdirect"),
+                     options_.disk_id);
+  const PageLocation victim =
+      victims[draws.At(loss_count_).Below(victims.size())];
   const std::uint64_t low = victim.page * kPageBytes;
   const std::uint64_t high =
       std::min(low + kPageBytes, victim.file->bytes.size());
@@ -211,22 +215,23 @@ void SimDisk::MisdirectPage(Inode& source, std::uint64_t page,
 }
 
 void SimDisk::ExposeLostWrite(const Inode& file, MediaCorruption* damage) {
-  damage->seen = true;
+  damage->visible_to_reads = true;
   const std::uint64_t end = damage->offset + damage->length;
   detectable_losses_.push_back({.fault = damage->fault,
                                 .path = file.path,
                                 .offset = damage->offset,
-                                .last = end >= file.durable_size});
+                                .at_end_of_file = end >= file.durable_size});
 }
 
 // From now on, reads of [low, high) return what is on the media.
 void SimDisk::ExposeLostWritesInRange(Inode& file, std::uint64_t low,
                                       std::uint64_t high) {
   for (MediaCorruption& damage : file.corrupt_ranges) {
-    if (damage.kind != MediaCorruption::Kind::kStale || damage.seen) continue;
+    if (damage.kind != MediaCorruption::Kind::kStale || damage.visible_to_reads)
+      continue;
     if (!damage.Overlaps(low, high)) continue;
     ExposeLostWrite(file, &damage);
-    ++write_losses_[damage.fault.value()].kept;
+    ++write_losses_[damage.fault.value()].unrepaired;
   }
 }
 
@@ -245,12 +250,12 @@ void SimDisk::TruncateStaleRanges(Inode& file, std::uint64_t size) {
 }
 
 bool SimDisk::HasHiddenLosses() const {
-  const auto promised = [](const auto& unit) { return unit.promised; };
-  const std::vector<NameUnit>& names = tree_.pending();
+  const auto promised = [](const auto& unit) { return unit.sync_ignored; };
+  const std::vector<NameUnit>& names = tree_.pending_units();
   if (std::any_of(names.begin(), names.end(), promised)) return true;
   return std::any_of(
       tree_.inodes().begin(), tree_.inodes().end(), [&](const auto& inode) {
-        if (inode == nullptr || inode->names == 0) return false;
+        if (inode == nullptr || inode->link_count == 0) return false;
         return CountHiddenLostWrites(*inode) > 0 ||
                std::any_of(inode->units.begin(), inode->units.end(), promised);
       });
@@ -258,12 +263,13 @@ bool SimDisk::HasHiddenLosses() const {
 
 std::uint64_t SimDisk::CountHiddenLostWrites(const Inode& file,
                                              std::optional<IoFaultId> fault) {
-  return static_cast<std::uint64_t>(std::count_if(
-      file.corrupt_ranges.begin(), file.corrupt_ranges.end(),
-      [&](const MediaCorruption& damage) {
-        return damage.kind == MediaCorruption::Kind::kStale && !damage.seen &&
-               damage.fault == fault.value_or(damage.fault);
-      }));
+  return static_cast<std::uint64_t>(
+      std::count_if(file.corrupt_ranges.begin(), file.corrupt_ranges.end(),
+                    [&](const MediaCorruption& damage) {
+                      return damage.kind == MediaCorruption::Kind::kStale &&
+                             !damage.visible_to_reads &&
+                             damage.fault == fault.value_or(damage.fault);
+                    }));
 }
 
 WriteLosses SimDisk::write_losses(IoFaultId fault) const {
@@ -271,8 +277,8 @@ WriteLosses SimDisk::write_losses(IoFaultId fault) const {
   if (found == write_losses_.end()) return {};
   WriteLosses losses = found->second;
   for (const auto& inode : tree_.inodes()) {
-    if (!inode || inode->names == 0) continue;
-    losses.kept += CountHiddenLostWrites(*inode, fault);
+    if (!inode || inode->link_count == 0) continue;
+    losses.unrepaired += CountHiddenLostWrites(*inode, fault);
   }
   return losses;
 }

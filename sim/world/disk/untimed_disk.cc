@@ -48,7 +48,7 @@ class UntimedDisk::Caller : public DiskCaller {
   }
   void BlockUntilKilled() override { ++clock_->waits; }
   void Charge(Nanos cpu) override { clock_->cpu += cpu; }
-  bool Live() const override { return true; }
+  bool IsAlive() const override { return true; }
   void RecordDefect(Slice what) override { clock_->defects.emplace_back(what); }
 
  private:
@@ -69,8 +69,8 @@ std::unique_ptr<SimFileSystem> UntimedDisk::Mount() {
 
 Nanos UntimedDisk::now() const { return clock_->now; }
 void UntimedDisk::AdvanceTo(Nanos at) { clock_->AdvanceTo(at); }
-std::uint64_t UntimedDisk::waits() const { return clock_->waits; }
-Nanos UntimedDisk::cpu() const { return clock_->cpu; }
+std::uint64_t UntimedDisk::wait_count() const { return clock_->waits; }
+Nanos UntimedDisk::cpu_time() const { return clock_->cpu; }
 const std::vector<std::string>& UntimedDisk::defects() const {
   return clock_->defects;
 }

@@ -29,8 +29,8 @@ class UntimedDisk {
   // background, as the kernel would.
   void AdvanceTo(Nanos at);
   // Number of waits so far, and CPU time charged.
-  std::uint64_t waits() const;
-  Nanos cpu() const;
+  std::uint64_t wait_count() const;
+  Nanos cpu_time() const;
   // Called at the start of every wait, before time passes: a test may crash
   // the disk in the middle of a request.
   void set_on_wait(void (*hook)(void* object), void* object);

@@ -42,7 +42,7 @@ class FiberCaller : public DiskCaller {
     while (runtime_->alive()) runtime_->Park();
   }
   void Charge(Nanos cpu) override { runtime_->Charge(cpu); }
-  bool Live() const override {
+  bool IsAlive() const override {
     return runtime_->alive() && runtime_->incarnation() == incarnation_;
   }
   void RecordDefect(Slice what) override { runtime_->RecordDefect(what); }
@@ -56,7 +56,7 @@ class FiberCaller : public DiskCaller {
 
 std::unique_ptr<SimDisk> MakeDisk(World* world, const DiskOptions& options) {
   return std::make_unique<SimDisk>(
-      options, std::make_unique<WorldHost>(world, options.disk));
+      options, std::make_unique<WorldHost>(world, options.disk_id));
 }
 
 std::unique_ptr<env::FileSystem> MakeFileSystem(SimDisk* disk,

@@ -19,8 +19,8 @@ std::uint64_t AddressOf(const Inode& file, std::uint64_t offset) {
 
 // Percent of the page cache that may be dirty before write-back starts, and
 // before a writer must wait for it (Linux's defaults).
-constexpr std::uint64_t kBackgroundPercent = 10;
-constexpr std::uint64_t kBlockingPercent = 20;
+constexpr std::uint64_t kDirtyBackgroundPercent = 10;
+constexpr std::uint64_t kDirtyBlockingPercent = 20;
 
 }  // namespace
 
@@ -56,38 +56,40 @@ Nanos SimDisk::SubmitData(const Inode& file, const DirtyExtent& extent,
                        extent.runs);
 }
 
-void SimDisk::Submit(InFlight request) {
-  WR_CHECK(request.done >= request.issued);
+void SimDisk::Submit(InFlightRequest request) {
+  WR_CHECK(request.done_at >= request.issued_at);
   in_flight_.push_back(request);
   NoteChange();
 }
 
 void SimDisk::DecideRequestOutcome(const Inode& file, DiskOp op, bool has_data,
-                                   InFlight* request) {
-  if (options_.ignores_syncs) request->fate = InFlight::Fate::kFlushIgnored;
-  if (file.sticky_error) request->fate = InFlight::Fate::kFails;
+                                   InFlightRequest* request) {
+  if (options_.ignores_syncs)
+    request->outcome = InFlightRequest::Outcome::kFlushIgnored;
+  if (file.sticky_error) request->outcome = InFlightRequest::Outcome::kFails;
   if (faults_.empty()) return;
   if (const IoFault* fault = faults_.Check(op, file.path)) {
-    request->fate = InFlight::Fate::kFails;
+    request->outcome = InFlightRequest::Outcome::kFails;
     request->fault = fault->id;
     request->lose_ppm = fault->lose_ppm;
     request->journal_fails = op == DiskOp::kJournal;
     return;
   }
-  const IoFault* journal =
-      request->commit ? faults_.Check(DiskOp::kJournal, file.path) : nullptr;
+  const IoFault* journal = request->commits_journal
+                               ? faults_.Check(DiskOp::kJournal, file.path)
+                               : nullptr;
   if (journal != nullptr) {
-    request->fate = InFlight::Fate::kFails;
+    request->outcome = InFlightRequest::Outcome::kFails;
     request->fault = journal->id;
     request->journal_fails = true;
     return;
   }
   if (!has_data) return;
   if (const IoFault* fault = faults_.Check(DiskOp::kLoseWrite, file.path)) {
-    request->lose_write = fault->id;
+    request->lost_write_fault = fault->id;
   }
   if (const IoFault* fault = faults_.Check(DiskOp::kMisdirect, file.path)) {
-    request->misdirect = fault->id;
+    request->misdirect_fault = fault->id;
   }
 }
 
@@ -100,8 +102,8 @@ bool SimDisk::AwaitsJournal(const FileUnit& unit) const {
 
 bool SimDisk::JournalPending() const {
   if (!options_.profile.journal || read_only_) return false;
-  if (!tree_.pending().empty()) return true;
-  for (const InodeId id : dirty_) {
+  if (!tree_.pending_units().empty()) return true;
+  for (const InodeId id : dirty_inodes_) {
     const Inode* file = tree_.Find(id);
     if (file == nullptr || file->size_units == 0) continue;
     for (const FileUnit& unit : file->units) {
@@ -112,15 +114,16 @@ bool SimDisk::JournalPending() const {
 }
 
 bool SimDisk::WriteBackInFlight(InodeId file) const {
-  return std::any_of(
-      in_flight_.begin(), in_flight_.end(),
-      [file](const InFlight& r) { return r.inode == file && !r.flush; });
+  return std::any_of(in_flight_.begin(), in_flight_.end(),
+                     [file](const InFlightRequest& r) {
+                       return r.inode == file && !r.flushes_device;
+                     });
 }
 
 // The time when all running requests for this file will be complete.
-Nanos SimDisk::WriteBackDone(InodeId file, Nanos at) const {
-  for (const InFlight& request : in_flight_) {
-    if (request.inode == file) at = std::max(at, request.done);
+Nanos SimDisk::WriteBackDoneAt(InodeId file, Nanos at) const {
+  for (const InFlightRequest& request : in_flight_) {
+    if (request.inode == file) at = std::max(at, request.done_at);
   }
   return at;
 }
@@ -134,112 +137,114 @@ Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
     low = 0;
     high = kWholeFile;
   }
-  InFlight request;
-  request.issued = now();
+  InFlightRequest request;
+  request.issued_at = now();
   request.upto = std::min(upto, last_change());
   request.inode = file.id;
   request.low = low;
   request.high = high;
-  request.flush = true;
+  request.flushes_device = true;
   const bool writes_names = options_.profile.journal &&
                             (file.size_units > 0 || (full && JournalPending()));
-  request.commit = writes_names && !options_.profile.syncs_own_names;
+  request.commits_journal = writes_names && !options_.profile.syncs_own_names;
   ++stats_.syncs;
 
   const DirtyExtent extent = CachedExtent(file, low, high);
-  Nanos at = SubmitData(file, extent, request.issued);
+  Nanos at = SubmitData(file, extent, request.issued_at);
   if (low == 0 && high == kWholeFile) file.submitted_seq = request.upto;
-  at = WriteBackDone(file.id, at);
+  at = WriteBackDoneAt(file.id, at);
   if (writes_names) {
     stats_.device_bytes_written += kJournalBytes;
-    at = device_.Write(request.issued, kJournalAddress, kJournalBytes, 1, at);
+    at =
+        device_.Write(request.issued_at, kJournalAddress, kJournalBytes, 1, at);
   }
-  request.done = device_.Flush(at);
-  stats_.syncing.Add(request.issued, request.done);
+  request.done_at = device_.Flush(at);
+  stats_.sync_time.Add(request.issued_at, request.done_at);
   DecideRequestOutcome(file, DiskOp::kSync, extent.runs > 0, &request);
   Submit(request);
-  return request.done;
+  return request.done_at;
 }
 
 Nanos SimDisk::StartDirectorySync(Inode& directory, UnitSeq upto) {
   ApplyCompletions();
-  InFlight request;
-  request.issued = now();
+  InFlightRequest request;
+  request.issued_at = now();
   request.upto = std::min(upto, last_change());
-  request.flush = true;
-  request.commit =
+  request.flushes_device = true;
+  request.commits_journal =
       options_.profile.journal && !options_.profile.syncs_own_names;
   request.directory = directory.id;
-  Nanos at = request.issued;
-  if (!tree_.pending().empty()) {
+  Nanos at = request.issued_at;
+  if (!tree_.pending_units().empty()) {
     stats_.device_bytes_written += kJournalBytes;
     at = device_.Write(at, kJournalAddress, kJournalBytes, 1);
   }
-  request.done = device_.Flush(at);
+  request.done_at = device_.Flush(at);
   DecideRequestOutcome(directory, DiskOp::kSync, false, &request);
   Submit(request);
-  return request.done;
+  return request.done_at;
 }
 
 Nanos SimDisk::StartDirectWrite(Inode& file, std::uint64_t low,
                                 std::uint64_t high) {
-  InFlight request;
-  request.issued = now();
+  InFlightRequest request;
+  request.issued_at = now();
   request.upto = next_seq_ - 1;
   request.inode = file.id;
   request.low = low;
   request.high = high;
   const DirtyExtent extent{high - low, 1, low};
-  request.done = SubmitData(file, extent, request.issued);
+  request.done_at = SubmitData(file, extent, request.issued_at);
   DecideRequestOutcome(file, DiskOp::kWriteBack, true, &request);
   Submit(request);
-  return request.done;
+  return request.done_at;
 }
 
 Nanos SimDisk::StartWriteBack(Inode& file) {
   ApplyCompletions();
   if (!options_.writes_in_background) return now();
   const DirtyExtent extent = CachedExtent(file, 0, kWholeFile);
-  if (extent.runs == 0) return WriteBackDone(file.id, now());
-  InFlight request;
-  request.issued = now();
+  if (extent.runs == 0) return WriteBackDoneAt(file.id, now());
+  InFlightRequest request;
+  request.issued_at = now();
   request.upto = next_seq_ - 1;
   request.inode = file.id;
   request.high = kWholeFile;
-  request.done = SubmitData(file, extent, request.issued);
+  request.done_at = SubmitData(file, extent, request.issued_at);
   file.submitted_seq = request.upto;
   DecideRequestOutcome(file, DiskOp::kWriteBack, true, &request);
   Submit(request);
-  return request.done;
+  return request.done_at;
 }
 
 Nanos SimDisk::Throttle(Inode& file) {
-  if (!faults_.empty() && faults_.Eager(file.path)) StartWriteBack(file);
+  if (!faults_.empty() && faults_.ForcesWriteBack(file.path))
+    StartWriteBack(file);
   const std::uint64_t percent = cache_.capacity() / 100 + 1;
-  if (dirty_pages_ <= kBackgroundPercent * percent) return now();
+  if (dirty_pages_ <= kDirtyBackgroundPercent * percent) return now();
   Nanos done = now();
   if (!WriteBackInFlight(file.id)) StartWriteBack(file);
-  if (dirty_pages_ <= kBlockingPercent * percent) return now();
-  for (std::size_t i = 0; i < dirty_.size(); ++i) {
-    Inode* other = tree_.Find(dirty_[i]);
+  if (dirty_pages_ <= kDirtyBlockingPercent * percent) return now();
+  for (std::size_t i = 0; i < dirty_inodes_.size(); ++i) {
+    Inode* other = tree_.Find(dirty_inodes_[i]);
     if (other != nullptr) done = std::max(done, StartWriteBack(*other));
   }
   return done;
 }
 
 Nanos SimDisk::StartCommit() {
-  InFlight request;
-  request.issued = now();
+  InFlightRequest request;
+  request.issued_at = now();
   request.upto = next_seq_ - 1;
-  request.flush = true;
-  request.commit = true;
+  request.flushes_device = true;
+  request.commits_journal = true;
   stats_.device_bytes_written += kJournalBytes;
   const Nanos at =
-      device_.Write(request.issued, kJournalAddress, kJournalBytes, 1);
-  request.done = device_.Flush(at);
+      device_.Write(request.issued_at, kJournalAddress, kJournalBytes, 1);
+  request.done_at = device_.Flush(at);
   DecideRequestOutcome(tree_.root(), DiskOp::kJournal, false, &request);
   Submit(request);
-  return request.done;
+  return request.done_at;
 }
 
 Nanos SimDisk::StartRead(const Inode& file, std::uint64_t page,
@@ -248,7 +253,7 @@ Nanos SimDisk::StartRead(const Inode& file, std::uint64_t page,
   stats_.device_bytes_read += pages * kPageBytes;
   const Nanos done = device_.Read(now(), AddressOf(file, page * kPageBytes),
                                   pages * kPageBytes);
-  stats_.reading.Add(now(), done);
+  stats_.read_time.Add(now(), done);
   return done;
 }
 
@@ -258,15 +263,15 @@ void SimDisk::OnFlusher() {
   flusher_armed_ = false;
   ++stats_.flusher_wakes;
   ApplyCompletions();
-  Destage(now() - options_.profile.flusher_wake);
+  Destage(now() - options_.profile.flusher_interval);
   tree_.MakeDurable([](NameUnit& unit) { return unit.at_device; });
-  std::erase_if(dirty_, [this](InodeId id) {
+  std::erase_if(dirty_inodes_, [this](InodeId id) {
     Inode* file = tree_.Find(id);
     if (file != nullptr && !file->units.empty()) return false;
-    if (file != nullptr) file->listed_dirty = false;
+    if (file != nullptr) file->in_dirty_list = false;
     return true;
   });
-  std::sort(dirty_.begin(), dirty_.end());
+  std::sort(dirty_inodes_.begin(), dirty_inodes_.end());
   WriteBackExpiredFiles();
   if (JournalPending()) StartCommit();
   if (AnythingToFlush() && !flusher_armed_) ArmFlusher();
@@ -276,10 +281,10 @@ void SimDisk::OnFlusher() {
 // many pages are dirty.
 void SimDisk::WriteBackExpiredFiles() {
   const bool pressed =
-      dirty_pages_ > kBackgroundPercent * (cache_.capacity() / 100 + 1);
-  const Nanos expired = now() - options_.profile.expire;
-  for (std::size_t i = 0; i < dirty_.size(); ++i) {
-    Inode& file = *tree_.Find(dirty_[i]);
+      dirty_pages_ > kDirtyBackgroundPercent * (cache_.capacity() / 100 + 1);
+  const Nanos expired = now() - options_.profile.dirty_expire_time;
+  for (std::size_t i = 0; i < dirty_inodes_.size(); ++i) {
+    Inode& file = *tree_.Find(dirty_inodes_[i]);
     const auto oldest = std::find_if(
         file.units.begin(), file.units.end(), [](const FileUnit& unit) {
           return unit.is_write() && unit.state == UnitState::kCached;

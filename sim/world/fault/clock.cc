@@ -14,7 +14,8 @@ constexpr std::int64_t kPpbPerPpm = 1000;
 
 // Sets the clocks for the node's faults of `kind`. The latest drift decides the
 // rate, and the clocks stop until the last freeze ends.
-void Apply(FaultKind kind, const NodeFaults& faults, NodeRuntime* runtime) {
+void ApplyClockFaults(FaultKind kind, const NodeFaults& faults,
+                      NodeRuntime* runtime) {
   const FaultSpec* const latest = faults.Latest(kind);
   if (kind == FaultKind::kClockDrift) {
     runtime->SetDrift(latest != nullptr ? latest->rate * kPpbPerPpm
@@ -46,7 +47,7 @@ class ClockInjector : public Injector {
         faults.base_drift_ppb = runtime->drift();
       }
       faults.Add(&fault);
-      Apply(fault.kind, faults, runtime);
+      ApplyClockFaults(fault.kind, faults, runtime);
     }
     if (fault.kind == FaultKind::kClockStep) shift_ = Shift();
   }
@@ -59,7 +60,7 @@ class ClockInjector : public Injector {
     for (const Victim& victim : victims_) {
       NodeFaults& faults = context_.FaultsOn(victim.runtime->id());
       faults.Remove(&context_.fault->pinned);
-      Apply(kind, faults, victim.runtime);
+      ApplyClockFaults(kind, faults, victim.runtime);
     }
   }
 

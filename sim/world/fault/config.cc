@@ -20,11 +20,12 @@ class ConfigInjector : public Injector {
     } else if (nodes.empty()) {
       result_texts_ = "no target node";
     } else if (fault.kind == FaultKind::kMembership) {
-      Note(context_.cluster->ChangeMembership(fault.membership, nodes,
+      Note(context_.cluster->ChangeMembership(fault.membership_action, nodes,
                                               GroupId(fault.group)));
     } else {
       for (const NodeId node : nodes) {
-        Note(context_.cluster->ChangeConfig(fault.config, node, fault.in_sync));
+        Note(context_.cluster->ChangeConfig(fault.config_action, node,
+                                            fault.in_sync));
       }
     }
     CheckGoal();
@@ -55,15 +56,15 @@ class ConfigInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect effect;
     if (changed_ && !changed_()) {
-      effect.masked = result_texts_ + ", but nothing changed";
+      effect.mask_reason = result_texts_ + ", but nothing changed";
     } else if (done_ == 0) {
-      effect.masked = result_texts_;
+      effect.mask_reason = result_texts_;
     } else {
       // Refused commands appear in the text, but are no effect.
       effect.count = done_;
       effect.text = result_texts_;
       if (!reached_ && !context_.fault->pinned.optional) {
-        effect.masked = result_texts_ + ", but that never completed";
+        effect.mask_reason = result_texts_ + ", but that never completed";
       }
     }
     return effect;

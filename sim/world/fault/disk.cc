@@ -26,7 +26,7 @@ namespace {
 
 // The part of a path that identifies its class of files; see engine/log_store
 // for the layout.
-std::string PathPart(const FaultSpec& fault) {
+std::string PathSelectorOf(const FaultSpec& fault) {
   if (!fault.path.empty()) return fault.path;
   switch (fault.files) {
     case FileClass::kWal:
@@ -79,7 +79,7 @@ class DiskFull : public DiskFault {
   DiskFull(const FaultSpec& fault, NodeDisk* disk)
       : disk_(disk),
         failed_([disk] { return disk->disk().stats().no_space_errors; }) {
-    condition_.spare = fault.spare;
+    condition_.spare_bytes = fault.spare;
     disk_->AddCondition(&condition_);
   }
   void End() override {
@@ -106,7 +106,7 @@ class SlowDisk : public DiskFault {
         delay_([disk] {
           return std::uint64_t(disk->disk().device().delay_total());
         }) {
-    condition_.factor = fault.factor;
+    condition_.slowdown_factor = fault.factor;
     disk_->AddCondition(&condition_);
   }
   void End() override {
@@ -139,7 +139,7 @@ class IgnoredSync : public DiskFault {
   explicit IgnoredSync(NodeDisk* disk)
       : disk_(disk),
         ignored_([disk] { return disk->disk().stats().syncs_ignored; }),
-        lost_([disk] { return disk->unsynced(); }) {
+        lost_([disk] { return disk->lost_synced_count(); }) {
     condition_.ignores_syncs = true;
     disk_->AddCondition(&condition_);
   }
@@ -152,7 +152,7 @@ class IgnoredSync : public DiskFault {
     FaultEffect effect =
         EffectOf(ignored, absl::StrCat(Pluralize(ignored, "sync"), " ignored"));
     effect.silent_losses = lost_.value();  // counted at a later crash
-    effect.masked = "nothing was synced";
+    effect.mask_reason = "nothing was synced";
     if (effect.silent_losses > 0) {
       absl::StrAppend(&effect.text, ", so a later crash lost ",
                       Pluralize(effect.silent_losses, "write"));
@@ -184,9 +184,9 @@ class FailingCalls : public DiskFault {
       if (!wanted) continue;
       IoFault rule;
       rule.op = op;
-      rule.path = PathPart(fault);
+      rule.path = PathSelectorOf(fault);
       rule.hangs = hangs_;
-      rule.eager = op == DiskOp::kWriteBack;
+      rule.forces_write_back = op == DiskOp::kWriteBack;
       rule.count = hangs_ ? 0 : fault.errors;
       const bool read = op == DiskOp::kRead || op == DiskOp::kLookup;
       if (!hangs_) rule.on_fired = [disk, read] { disk->on_error(read); };
@@ -209,7 +209,7 @@ class FailingCalls : public DiskFault {
             Pluralize(calls.fired, "syscall"),
             hangs_ ? " never returned" : " failed",
             TurnedReadOnly() ? ", and the file system became read-only" : ""));
-    if (calls.matched == 0) effect.masked = "no matching syscall was made";
+    if (calls.matched == 0) effect.mask_reason = "no matching syscall was made";
     return effect;
   }
 
@@ -240,7 +240,7 @@ class LostWrite : public DiskFault {
   LostWrite(const FaultSpec& fault, NodeDisk* disk) : disk_(disk) {
     IoFault rule;
     rule.op = fault.misdirected ? DiskOp::kMisdirect : DiskOp::kLoseWrite;
-    rule.path = PathPart(fault);
+    rule.path = PathSelectorOf(fault);
     rule.count = fault.writes;
     rule_ = disk->disk().AddFault(std::move(rule));
   }
@@ -252,15 +252,15 @@ class LostWrite : public DiskFault {
   // data.
   FaultEffect effect() const override {
     const WriteLosses losses = disk_->disk().write_losses(rule_);
-    const std::uint64_t repaired = losses.lost - losses.kept;
+    const std::uint64_t repaired = losses.lost - losses.unrepaired;
     FaultEffect effect =
-        EffectOf(losses.kept + losses.overwritten,
-                 absl::StrCat(Pluralize(losses.kept, "write"), " lost"));
+        EffectOf(losses.unrepaired + losses.overwritten,
+                 absl::StrCat(Pluralize(losses.unrepaired, "write"), " lost"));
     effect.silent_losses = disk_->SilentLossesOf(rule_);
-    effect.masked = losses.lost == 0
-                        ? "nothing was written"
-                        : absl::StrCat(Pluralize(losses.lost, "write"),
-                                       " lost, but later overwritten");
+    effect.mask_reason = losses.lost == 0
+                             ? "nothing was written"
+                             : absl::StrCat(Pluralize(losses.lost, "write"),
+                                            " lost, but later overwritten");
     if (repaired > 0) {
       absl::StrAppend(&effect.text, ", ", repaired,
                       " more lost but later overwritten");
@@ -283,7 +283,7 @@ class MisdirectedRead : public DiskFault {
   MisdirectedRead(const FaultSpec& fault, NodeDisk* disk) : disk_(disk) {
     IoFault rule;
     rule.op = DiskOp::kMisdirectRead;
-    rule.path = PathPart(fault);
+    rule.path = PathSelectorOf(fault);
     rule.count = fault.reads;
     rule.sticky = fault.sticky;
     rule_ = disk->disk().AddFault(std::move(rule));
@@ -300,8 +300,8 @@ class MisdirectedRead : public DiskFault {
     FaultEffect effect = EffectOf(
         wrong, absl::StrCat(Pluralize(wrong, "read"), " returned wrong data"));
     effect.silent_losses = disk_->SilentLossesOf(rule_);
-    effect.masked = hit_request() ? "the wrong data was never used"
-                                  : "nothing was read from the disk";
+    effect.mask_reason = hit_request() ? "the wrong data was never used"
+                                       : "nothing was read from the disk";
     return effect;
   }
 
@@ -321,7 +321,7 @@ class CorruptionFault : public DiskFault {
                                         std::uint64_t key) {
     const IoFaultId id(key);
     RandomDraw draw(key, 0);
-    const std::string files = PathPart(fault);
+    const std::string files = PathSelectorOf(fault);
     const bool rots = fault.kind == FaultKind::kBitRot;
     const std::uint64_t bits =
         !rots
@@ -380,12 +380,13 @@ class DiskInjector : public Injector {
       NodeDisk* const disk = context_.cluster->Disk(node);
       std::unique_ptr<DiskFault> fault;
       if (disk != nullptr) {
-        fault = StartDiskFault(
-            disk, context_.fault->pinned,
-            RandomKey(context_.key, Purpose("fault.disk"), node.value()));
+        fault =
+            StartDiskFault(disk, context_.fault->pinned,
+                           RandomKey(context_.random_key,
+                                     PurposeId("fault.disk"), node.value()));
       }
       if (fault == nullptr) {
-        Mask(node, " had no matching data");
+        RecordMaskReason(node, " had no matching data");
       } else {
         hit_.push_back({node, std::move(fault)});
       }
@@ -407,17 +408,19 @@ class DiskInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect all;
-    all.masked = masked_;
+    all.mask_reason = mask_reason_;
     for (const auto& [node, fault] : hit_) {
       const FaultEffect one = fault->effect();
       all.count += one.count;
       all.silent_losses += one.silent_losses;
       all.lingered_for = std::max(all.lingered_for, one.lingered_for);
       if (one.count == 0) {
-        if (all.masked.empty()) all.masked = one.masked;
+        if (all.mask_reason.empty()) all.mask_reason = one.mask_reason;
         const DiskStats& use = context_.cluster->Disk(node)->disk().stats();
-        if (all.masked.empty() && use.reads + use.writes + use.syncs == 0) {
-          all.masked = absl::StrCat(NodeName(node), " does not use its disk");
+        if (all.mask_reason.empty() &&
+            use.reads + use.writes + use.syncs == 0) {
+          all.mask_reason =
+              absl::StrCat(NodeName(node), " does not use its disk");
         }
         continue;
       }

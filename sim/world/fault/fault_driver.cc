@@ -72,15 +72,16 @@ FaultDriver::FaultDriver(FaultTarget* cluster, std::vector<FaultSpec> plan,
     : cluster_(cluster), world_(&cluster->world()), options_(options) {
   for (FaultSpec& spec : plan) {
     if (spec.trigger.kind == FaultTrigger::Kind::kEvent) {
-      by_event_[std::size_t(spec.trigger.event)].push_back(faults_.size());
+      faults_by_event_[std::size_t(spec.trigger.event)].push_back(
+          faults_.size());
     } else if (spec.trigger.kind == FaultTrigger::Kind::kMark) {
-      by_mark_[std::size_t(spec.trigger.mark)].push_back(faults_.size());
+      faults_by_mark_[std::size_t(spec.trigger.mark)].push_back(faults_.size());
       waits_for_mark_ = true;
     } else if (WatchesProgram(spec.trigger)) {
-      by_text_.push_back(faults_.size());
+      program_watchers_.push_back(faults_.size());
     }
     waits_for_fault_ |= spec.trigger.kind == FaultTrigger::Kind::kFault ||
-                        spec.trigger.kind == FaultTrigger::Kind::kEnd;
+                        spec.trigger.kind == FaultTrigger::Kind::kFaultEnd;
     uses_service_clock_ |= spec.trigger.service_clock;
     Add(std::move(spec));
   }
@@ -94,10 +95,10 @@ FaultDriver::~FaultDriver() {
 
 void FaultDriver::Add(FaultSpec spec) {
   Fault fault;
-  fault.key = FaultKey(world_->seed(), spec);
+  fault.random_key = FaultKey(world_->seed(), spec);
   LedgerEntry entry;
   entry.fault = spec;
-  entry.instantaneous = InfoOf(spec.kind).instant;
+  entry.instantaneous = InfoOf(spec.kind).is_instant;
   ledger_.entries().push_back(std::move(entry));
   fault.spec = std::move(spec);
   faults_.push_back(std::move(fault));
@@ -166,7 +167,7 @@ void FaultDriver::StopTriggers() {
 }
 
 bool FaultDriver::HitsOnly(const Fault& fault, const std::set<NodeId>& nodes) {
-  if (InfoOf(fault.spec.kind).hits == FaultTargets::kLinks) return false;
+  if (InfoOf(fault.spec.kind).targets == FaultTargets::kLinks) return false;
   const std::vector<NodeId>& hit = fault.resolved.nodes;
   return !hit.empty() && std::all_of(hit.begin(), hit.end(), [&](NodeId node) {
     return nodes.contains(node);
@@ -191,7 +192,7 @@ bool FaultDriver::HealAllButPermanent(Nanos load) {
            (!fault.spec.duration || fault.spec.duration->low >= load);
   };
   const auto repairs = [](const Fault& fault) {
-    const FaultClass breaks = InfoOf(fault.spec.kind).breaks;
+    const FaultClass breaks = InfoOf(fault.spec.kind).fault_class;
     return fault.state == State::kScheduled &&
            WaitsForFault(fault.spec.trigger) &&
            (breaks == FaultClass::kNone || breaks == FaultClass::kConfig);
@@ -245,7 +246,7 @@ void FaultDriver::FireNow(FaultSpec fault) {
   Fire(faults_.size() - 1);
 }
 
-bool FaultDriver::KeptDown(NodeId node) const {
+bool FaultDriver::IsKeptDown(NodeId node) const {
   return HasActiveFault(node, &StopsNodes);
 }
 
@@ -266,7 +267,7 @@ bool FaultDriver::HasActiveFault(NodeId node, bool (*of)(FaultKind)) const {
 
 void FaultDriver::OnMark(void* driver, Mark mark, NodeId node) {
   auto* self = static_cast<FaultDriver*>(driver);
-  for (const std::size_t i : self->by_mark_[std::size_t(mark)]) {
+  for (const std::size_t i : self->faults_by_mark_[std::size_t(mark)]) {
     self->OnTriggerOccurred(i, node);
   }
 }
@@ -278,7 +279,7 @@ void FaultDriver::OnEvent(FaultEvent event, NodeId node) {
       if (fault.injector != nullptr) fault.injector->OnNodeDown(node);
     }
   }
-  for (const std::size_t i : by_event_[std::size_t(event)])
+  for (const std::size_t i : faults_by_event_[std::size_t(event)])
     OnTriggerOccurred(i, node);
 }
 
@@ -293,7 +294,7 @@ void FaultDriver::OnRole(Role role, NodeId node) {
 }
 
 void FaultDriver::OnText(FaultTrigger::Kind kind, Slice text, NodeId node) {
-  for (const std::size_t i : by_text_) {
+  for (const std::size_t i : program_watchers_) {
     const FaultTrigger& trigger = faults_[i].spec.trigger;
     if (trigger.kind != kind || StallsAtLogLine(faults_[i].spec)) continue;
     if (kind == FaultTrigger::Kind::kLog ? absl::StrContains(text, trigger.text)
@@ -307,14 +308,14 @@ bool FaultDriver::HoldThread(absl::FunctionRef<bool(const FaultSpec&)> meets,
                              Slice site, NodeId node, Nanos at,
                              std::function<void()> release) {
   std::optional<std::size_t> holder;
-  for (const std::size_t i : by_text_) {
+  for (const std::size_t i : program_watchers_) {
     if (meets(faults_[i].spec) &&
         OnTriggerOccurred(i, node, at - world_->now(), /*may_fire=*/!holder))
       holder = i;
   }
   if (!holder) return false;
-  faults_[*holder].release = std::move(release);
-  ledger_.entries()[*holder].interrupted = std::string(site);
+  faults_[*holder].release_thread = std::move(release);
+  ledger_.entries()[*holder].interrupted_call = std::string(site);
   return true;
 }
 
@@ -348,7 +349,7 @@ bool FaultDriver::OnFunction(Slice name, NodeId node, Nanos at,
 }
 
 bool FaultDriver::WaitsForFunction(Slice name) const {
-  return !healed_ && std::ranges::any_of(by_text_, [&](std::size_t i) {
+  return !healed_ && std::ranges::any_of(program_watchers_, [&](std::size_t i) {
     return faults_[i].state == State::kArmed &&
            MatchesFunction(faults_[i].spec.trigger, name);
   });
@@ -386,8 +387,8 @@ bool FaultDriver::OnTriggerOccurred(std::size_t index, NodeId node, Nanos delay,
       node != cluster_->Leader()) {
     return false;
   }
-  ledger_.entries()[index].occurred = ++fault.seen;
-  if (fault.seen < trigger.count || !may_fire) return false;
+  ledger_.entries()[index].trigger_count = ++fault.trigger_count;
+  if (fault.trigger_count < trigger.count || !may_fire) return false;
   fault.triggered_on = node;
   ScheduleFire(index, world_->now() + delay + trigger.after);
   return true;
@@ -395,7 +396,7 @@ bool FaultDriver::OnTriggerOccurred(std::size_t index, NodeId node, Nanos delay,
 
 void FaultDriver::Retire(Fault* fault) {
   fault->state = State::kOver;
-  if (fault->release) std::exchange(fault->release, nullptr)();
+  if (fault->release_thread) std::exchange(fault->release_thread, nullptr)();
 }
 
 void FaultDriver::TriggerDependents(FaultTrigger::Kind kind,
@@ -425,7 +426,7 @@ void FaultDriver::Schedule(std::size_t index, Nanos at,
                                   .kind = EventKind::kFault,
                                   .node = {},
                                   .incarnation = {},
-                                  .op = fault.key,
+                                  .op = fault.random_key,
                                   .fn = fn,
                                   .object = this,
                                   .arg = index});
@@ -460,14 +461,14 @@ NodeId FaultDriver::OldLeader() const {
 
 bool FaultDriver::TryCommand(std::size_t index) {
   Fault& fault = faults_[index];
-  fault.injector =
-      NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
+  fault.injector = NewInjector(
+      {cluster_, &fault.resolved, fault.random_key, &faults_by_node_});
   fault.injector->Begin();
   if (!fault.injector->refused()) {
     open_commands_.push_back(index);
     return true;
   }
-  if (fault.release) std::exchange(fault.release, nullptr)();
+  if (fault.release_thread) std::exchange(fault.release_thread, nullptr)();
   ScheduleFire(index, world_->now() + kRetryInterval);
   return false;
 }
@@ -485,18 +486,19 @@ void FaultDriver::Fire(std::size_t index) {
   fault.event = EventId();
   FaultSpec aimed = fault.spec;
   ForEachTarget(&aimed, [&fault](Target& target) {
-    if (target == Target::Of(Role::kSame) && fault.triggered_on != kNoNode) {
+    if (target == Target::Of(Role::kTriggerNode) &&
+        fault.triggered_on != kNoNode) {
       target = Target::Node(fault.triggered_on);
     }
   });
-  fault.resolved = Resolve(aimed, *cluster_, OldLeader(), fault.key);
+  fault.resolved = Resolve(aimed, *cluster_, OldLeader(), fault.random_key);
   if (fault.spec.kind == FaultKind::kStall) {
     fault.resolved.pinned.nodes = fault.spec.nodes;  // it can have no other
   }
   const NodeId leader = cluster_->Leader();
-  const bool inert = options_.inert == fault.spec.kind;
+  const bool inert = options_.inert_kind == fault.spec.kind;
   const bool required_command =
-      IsCommand(fault.spec.kind) && !fault.spec.optional && !inert;
+      IsOperatorCommand(fault.spec.kind) && !fault.spec.optional && !inert;
   if (required_command && !TryCommand(index)) return;
   if (leader != kNoNode && TargetsNode(leader, aimed))
     last_targeted_leader_ = leader;
@@ -505,20 +507,20 @@ void FaultDriver::Fire(std::size_t index) {
   entry.disk_peers = DiskPeersOf(entry.nodes, cluster_);
   entry.target = fault.resolved.target;
   entry.fired = true;
-  ++changes_;
+  ++change_count_;
   entry.fired_at = world_->scenario_now();
   fault.state = State::kActive;
   TraceFault("fault.fire", entry);
   if (fault.spec.kind == FaultKind::kHeal) {
     if (!inert) Heal(fault.spec, &entry);
   } else if (!required_command) {
-    fault.injector =
-        inert ? NewInertInjector()
-              : NewInjector({cluster_, &fault.resolved, fault.key, &by_node_});
+    fault.injector = inert ? NewInertInjector()
+                           : NewInjector({cluster_, &fault.resolved,
+                                          fault.random_key, &faults_by_node_});
     fault.injector->Begin();
   }
-  if (fault.release && fault.spec.kind != FaultKind::kStall) {
-    std::exchange(fault.release, nullptr)();
+  if (fault.release_thread && fault.spec.kind != FaultKind::kStall) {
+    std::exchange(fault.release_thread, nullptr)();
   }
   TriggerDependents(FaultTrigger::Kind::kFault, fault);
   if (entry.instantaneous) {
@@ -537,10 +539,10 @@ void FaultDriver::End(std::size_t index) {
   Retire(&fault);
   world_->Cancel(fault.event);
   entry.ended_at = world_->scenario_now();
-  ++changes_;
+  ++change_count_;
   if (fault.injector != nullptr) fault.injector->End();
   TraceFault("fault.end", entry);
-  TriggerDependents(FaultTrigger::Kind::kEnd, fault);
+  TriggerDependents(FaultTrigger::Kind::kFaultEnd, fault);
 }
 
 void FaultDriver::Heal(const FaultSpec& heal, LedgerEntry* entry) {
@@ -559,13 +561,13 @@ void FaultDriver::Heal(const FaultSpec& heal, LedgerEntry* entry) {
   }
   entry->effect.count = ended;
   if (ended == 0) {
-    entry->effect.masked = "no matching fault was active";
+    entry->effect.mask_reason = "no matching fault was active";
   } else {
     entry->effect.text = absl::StrCat(Pluralize(ended, "fault"), " ended");
   }
 }
 
-const Ledger& FaultDriver::Audit() {
+const Ledger& FaultDriver::UpdateLedger() {
   for (std::size_t i = 0; i < faults_.size(); ++i) {
     LedgerEntry& entry = ledger_.entries()[i];
     if (faults_[i].spec.trigger.service_clock)
@@ -573,23 +575,23 @@ const Ledger& FaultDriver::Audit() {
     if (faults_[i].injector == nullptr) continue;
     entry.effect = faults_[i].injector->effect();
     entry.effect.missed = !faults_[i].injector->happened();
-    if (!entry.interrupted.empty() && !entry.effect.text.empty()) {
+    if (!entry.interrupted_call.empty() && !entry.effect.text.empty()) {
       const bool is_call =
           faults_[i].spec.trigger.kind == FaultTrigger::Kind::kCall;
       absl::StrAppend(
           &entry.effect.text,
           is_call ? "; the next syscall was " : "; a thread was entering ",
-          entry.interrupted);
+          entry.interrupted_call);
     }
     if (entry.fired && entry.nodes.empty() &&
         entry.fault.kind != FaultKind::kLink &&
         !IsShardFault(entry.fault.kind)) {
       entry.effect.missed = true;
-      if (entry.effect.masked.empty())
-        entry.effect.masked = "no node has that role";
+      if (entry.effect.mask_reason.empty())
+        entry.effect.mask_reason = "no node has that role";
     } else if (const auto& role = faults_[i].resolved.unfilled_role) {
       entry.effect.missed = true;
-      entry.effect.masked =
+      entry.effect.mask_reason =
           absl::StrCat("no node had the role \"", NameOf(*role), "\"");
     }
   }
@@ -598,7 +600,7 @@ const Ledger& FaultDriver::Audit() {
 
 void FaultDriver::TraceFault(Slice word, const LedgerEntry& entry) {
   env::Trace* trace = options_.trace;
-  if (trace == nullptr || !trace->on(env::Component::kFault)) return;
+  if (trace == nullptr || !trace->enabled(env::Component::kFault)) return;
   trace->Log(env::Component::kFault, word,
              absl::StrCat(entry.fault.id, ": ", NameOf(entry.fault.kind), " ",
                           entry.target));

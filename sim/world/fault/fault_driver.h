@@ -35,7 +35,7 @@ namespace wringer::sim {
 struct FaultDriverOptions {
   // For the self-test: faults of this kind fire and do nothing, which the
   // ledger must report.
-  std::optional<FaultKind> inert;
+  std::optional<FaultKind> inert_kind;
   env::Trace* trace = nullptr;  // "fault.fire", "fault.end"
 };
 
@@ -71,7 +71,7 @@ class FaultDriver {
   void FireNow(FaultSpec fault);
   // True if a crash or pause that HealAllBut left in force keeps the node from
   // running.
-  bool KeptDown(NodeId node) const;
+  bool IsKeptDown(NodeId node) const;
   // True if a fault has frozen the node's clock, so that none of its timers
   // fires.
   bool IsClockFrozen(NodeId node) const;
@@ -79,12 +79,12 @@ class FaultDriver {
   // Valid until the next fault fires or ends.
   std::vector<const ResolvedFault*> ActiveFaults() const;
   // Grows whenever a fault fires or ends.
-  std::uint64_t changes() const { return changes_; }
+  std::uint64_t change_count() const { return change_count_; }
 
   // ---- triggers, which the deployment reports; cheap if no fault uses them
   // ----
   bool WaitsFor(FaultEvent event) const {
-    return !by_event_[std::size_t(event)].empty();
+    return !faults_by_event_[std::size_t(event)].empty();
   }
   void OnEvent(FaultEvent event, NodeId node);
   // `node` became the leader, or a follower, of one of its groups.
@@ -114,18 +114,18 @@ class FaultDriver {
 
   // Updates the effects in the ledger; call it before reading them. There, the
   // readings that the service clock has reached become ordinary times.
-  const Ledger& Audit();
+  const Ledger& UpdateLedger();
 
  private:
   enum class State : std::uint8_t { kArmed, kScheduled, kActive, kOver };
   struct Fault {
     FaultSpec spec;
-    std::uint64_t key = 0;
+    std::uint64_t random_key = 0;
     State state = State::kArmed;
-    std::uint64_t seen = 0;  // occurrences of its trigger
-    EventId event;           // fires, ends or retries the fault
+    std::uint64_t trigger_count = 0;  // occurrences of its trigger
+    EventId event;                    // fires, ends or retries the fault
     NodeId triggered_on;
-    std::function<void()> release;  // set while it holds a thread
+    std::function<void()> release_thread;  // set while it holds a thread
     ResolvedFault resolved;
     std::unique_ptr<Injector> injector;
   };
@@ -176,13 +176,14 @@ class FaultDriver {
   FaultDriverOptions options_;
   // Has the same order as ledger_.entries(). Injectors point to its elements.
   std::deque<Fault> faults_;
-  std::map<NodeId, NodeFaults> by_node_;
+  std::map<NodeId, NodeFaults> faults_by_node_;
   Ledger ledger_;
   // The indexes of the faults that each event or mark triggers, ascending.
   std::vector<std::size_t>
-      by_event_[std::size_t(FaultEvent::kShardGranted) + 1];
-  std::vector<std::size_t> by_mark_[kMaxMarks];
-  std::vector<std::size_t> by_text_;        // those that satisfy WatchesProgram
+      faults_by_event_[std::size_t(FaultEvent::kShardGranted) + 1];
+  std::vector<std::size_t> faults_by_mark_[kMaxMarks];
+  // Those that satisfy WatchesProgram.
+  std::vector<std::size_t> program_watchers_;
   std::vector<std::size_t> open_commands_;  // given, but not yet completed
   bool waits_for_mark_ = false;
   bool waits_for_fault_ = false;  // some fault waits for another one
@@ -191,7 +192,7 @@ class FaultDriver {
   ServiceClock service_clock_;
   bool started_ = false;
   bool healed_ = false;
-  std::uint64_t changes_ = 0;
+  std::uint64_t change_count_ = 0;
   // The last node that a fault targeted while it was the leader.
   NodeId last_targeted_leader_;
 };

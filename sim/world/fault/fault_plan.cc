@@ -86,7 +86,7 @@ std::vector<FaultSpec> BuildFaultPlan(const FaultsSpec& spec,
     if (!fault.duration || fault.duration->low == fault.duration->high) {
       continue;
     }
-    RandomDraw draw(FaultKey(input.seed, fault), Purpose("fault.duration"));
+    RandomDraw draw(FaultKey(input.seed, fault), PurposeId("fault.duration"));
     const Nanos length =
         draw.Between(fault.duration->low, fault.duration->high);
     fault.duration = NanosRange{length, length};

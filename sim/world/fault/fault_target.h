@@ -34,8 +34,8 @@ enum class CrashType : std::uint8_t {
 
 // Chooses the state of the disk after a power loss or an OS crash.
 struct PowerLossChoice {
-  std::uint64_t key = 0;  // key of the random draws
-  Ppm keep = 0;           // probability that an unsynced piece survives
+  std::uint64_t random_key = 0;  // key of the random draws
+  Ppm keep = 0;                  // probability that an unsynced piece survives
   // Only for power losses. If not 0, nothing is drawn: this is the number of a
   // state in LegalCrashStates (called with the limit kMaxCrashStates). If
   // there are fewer states, the last one is used.
@@ -44,7 +44,7 @@ struct PowerLossChoice {
 
 // What a node's crash destroyed: evidence for the fault ledger.
 struct NodeCrashReport {
-  std::uint64_t messages = 0;          // lost with the node's connections
+  std::uint64_t messages_lost = 0;     // lost with the node's connections
   std::uint64_t log_entries_lost = 0;  // accepted, but not yet durable
   std::uint64_t units_lost = 0;        // lost disk changes, not yet durable
   std::uint64_t bytes_lost = 0;
@@ -117,9 +117,9 @@ class FaultTarget {
   virtual void Terminate(NodeId) {}
   // Returns how many TCP connections were reset.
   virtual std::uint64_t ResetConnections(NodeId) { return 0; }
-  // Kills one of the server's processes, which `key` selects among those whose
-  // name matches `pattern` (empty: all). Returns "postgres (process 7)", or ""
-  // if there is none.
+  // Kills one of the server's processes, which `random_key` selects among those
+  // whose name matches `pattern` (empty: all). Returns "postgres (process 7)",
+  // or "" if there is none.
   virtual std::string KillProcess(NodeId, Slice /*pattern*/,
                                   std::uint64_t /*key*/) {
     return "";

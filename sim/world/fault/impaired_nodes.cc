@@ -52,19 +52,20 @@ void BlameLinks(const std::vector<NodeId>& servers, NodeId leader,
     for (const NodeId other : servers) {
       if (!sound(other)) continue;
       if (cut.contains({node, other}) && cut.contains({other, node})) continue;
-      trouble->gray.insert(node);
+      trouble->gray_nodes.insert(node);
       if (worse.contains({node, other}) || worse.contains({other, node})) {
-        trouble->slow.insert(node);
+        trouble->slow_nodes.insert(node);
       }
     }
   }
   for (const auto& [from, to] : all) {
-    trouble->clients |=
+    trouble->has_impaired_client |=
         (IsClient(from) && sound(to)) || (IsClient(to) && sound(from));
     // Clients cannot tell that a leader is out of their reach, and neither can
     // the leader.
-    trouble->clients |= (IsClient(from) && trouble->gray.contains(to)) ||
-                        (IsClient(to) && trouble->gray.contains(from));
+    trouble->has_impaired_client |=
+        (IsClient(from) && trouble->gray_nodes.contains(to)) ||
+        (IsClient(to) && trouble->gray_nodes.contains(from));
   }
 }
 
@@ -73,31 +74,31 @@ void BlameLinks(const std::vector<NodeId>& servers, NodeId leader,
 ImpairedNodes FindImpairedNodes(
     const std::vector<NodeId>& servers, const std::set<NodeId>& down,
     NodeId leader, const std::vector<const ResolvedFault*>& faults) {
-  ImpairedNodes trouble{.nodes = down, .gray = {}, .slow = {}};
+  ImpairedNodes trouble{.nodes = down, .gray_nodes = {}, .slow_nodes = {}};
   Links cut;
   Links worse;
   std::set<NodeId> impaired;
   for (const ResolvedFault* fault : faults) {
     const FaultKindInfo& kind = InfoOf(fault->pinned.kind);
-    if (kind.hits == FaultTargets::kLinks) {
+    if (kind.targets == FaultTargets::kLinks) {
       Links& links = fault->pinned.kind == FaultKind::kPartition ? cut : worse;
       links.insert(fault->links.begin(), fault->links.end());
       continue;
     }
-    if (kind.at_end) continue;
+    if (kind.takes_effect_at_end) continue;
     for (const NodeId node : fault->nodes) {
-      trouble.clients |= IsClient(node);
+      trouble.has_impaired_client |= IsClient(node);
       if (!absl::c_linear_search(servers, node)) continue;
       // A crash ends a pause early, so only `down` tells whether it lasts.
       if (fault->pinned.kind == FaultKind::kPause) continue;
-      (kind.causes == NodeState::kRunning ? impaired : trouble.nodes)
+      (kind.resulting_state == NodeState::kRunning ? impaired : trouble.nodes)
           .insert(node);
     }
   }
   for (const NodeId node : impaired) {
     if (!trouble.nodes.insert(node).second) continue;
-    trouble.gray.insert(node);
-    trouble.slow.insert(node);
+    trouble.gray_nodes.insert(node);
+    trouble.slow_nodes.insert(node);
   }
   BlameLinks(servers, leader, cut, worse, &trouble);
   return trouble;

@@ -17,12 +17,12 @@ struct ImpairedNodes {
   // The nodes among them that still take part: they are slow, have a bad disk
   // or clock, or reach only some of the others ("gray failure": Huang et al.,
   // HotOS 2017).
-  std::set<NodeId> gray;
+  std::set<NodeId> gray_nodes;
   // The gray nodes whose problem is not only that links are cut. A timeout may
   // never reveal such a leader.
-  std::set<NodeId> slow;
+  std::set<NodeId> slow_nodes;
   // A client is paused, or has a bad link to a healthy node.
-  bool clients = false;
+  bool has_impaired_client = false;
 };
 
 // `servers`: the nodes that the group uses. `down`: those that do not serve,

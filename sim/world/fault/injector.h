@@ -41,7 +41,7 @@ class Injector {
   // has not happened. Override it if the goal can hold without an effect.
   virtual bool happened() const {
     const FaultEffect so_far = effect();
-    return so_far.count > 0 || so_far.masked.empty();
+    return so_far.count > 0 || so_far.mask_reason.empty();
   }
   // For an operator command. True if only a part of it was accepted; Retry
   // resubmits the other parts.
@@ -50,20 +50,22 @@ class Injector {
 
  protected:
   // Records why the fault could not hit `node`. `why` follows the node's name.
-  void Mask(NodeId node, Slice why) {
-    absl::StrAppend(&masked_, masked_.empty() ? "" : ", ", NodeName(node), why);
+  void RecordMaskReason(NodeId node, Slice why) {
+    absl::StrAppend(&mask_reason_, mask_reason_.empty() ? "" : ", ",
+                    NodeName(node), why);
   }
 
-  std::string masked_;  // for FaultEffect::masked
+  std::string mask_reason_;  // for FaultEffect::mask_reason
 };
 
 struct InjectorContext {
   FaultTarget* cluster = nullptr;
-  const ResolvedFault* fault = nullptr;             // outlives the injector
-  std::uint64_t key = 0;                            // FaultKey of the fault
-  std::map<NodeId, NodeFaults>* by_node = nullptr;  // shared by all injectors
+  const ResolvedFault* fault = nullptr;  // outlives the injector
+  std::uint64_t random_key = 0;          // FaultKey of the fault
+  // Shared by all injectors.
+  std::map<NodeId, NodeFaults>* faults_by_node = nullptr;
 
-  NodeFaults& FaultsOn(NodeId node) const { return (*by_node)[node]; }
+  NodeFaults& FaultsOn(NodeId node) const { return (*faults_by_node)[node]; }
 };
 
 // Never null. REQUIRES: the kind is not kHeal; fault_driver.cc handles that.

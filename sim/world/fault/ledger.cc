@@ -59,7 +59,7 @@ std::array<FaultTally, kFaultKindCount> Ledger::Tally() const {
   return tally;
 }
 
-std::vector<FaultKind> Ledger::WithoutEffect(std::uint64_t fired) const {
+std::vector<FaultKind> Ledger::KindsWithoutEffect(std::uint64_t fired) const {
   std::vector<FaultKind> result;
   const auto tally = Tally();
   for (std::size_t i = 0; i < tally.size(); ++i) {

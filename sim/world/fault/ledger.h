@@ -35,9 +35,9 @@ struct FaultEffect {
   // Number of possible disk states. Set only for a power loss that selects the
   // disk state by number (PowerLossChoice::state).
   std::uint64_t crash_states = 0;
-  std::string masked;  // why some or all targets could not be hit
-  // The fault found no target, or was refused, and `masked` says so. It is not
-  // missed if its goal already held, like a crash of a node that is down.
+  std::string mask_reason;  // why some or all targets could not be hit
+  // The fault found no target, or was refused, and `mask_reason` says so. It is
+  // not missed if its goal already held, like a crash of a node that is down.
   bool missed = false;
 };
 
@@ -60,10 +60,10 @@ struct LedgerEntry {
   // The other nodes that use a disk of `nodes`.
   std::vector<NodeId> disk_peers{};
   // How often the trigger occurred before the fault fired.
-  std::uint64_t occurred = 0;
+  std::uint64_t trigger_count = 0;
   // The syscall that was about to be made: "rename db/meta.tmp"; or the
   // function that was being entered. Only if the trigger HoldsThread.
-  std::string interrupted;
+  std::string interrupted_call;
   bool fired = false;
   Nanos fired_at = -1;
   // If it fired before the load, `fired_at` is 0, and this counts from the
@@ -83,7 +83,8 @@ struct LedgerEntry {
   FaultVerdict verdict() const {
     if (!fired) return FaultVerdict::kPlanned;
     if (effect.count > 0) return FaultVerdict::kEffective;
-    return effect.masked.empty() ? FaultVerdict::kIdle : FaultVerdict::kMasked;
+    return effect.mask_reason.empty() ? FaultVerdict::kIdle
+                                      : FaultVerdict::kMasked;
   }
 };
 
@@ -108,7 +109,7 @@ class Ledger {
   std::array<FaultTally, kFaultKindCount> Tally() const;
   // Returns the kinds that never had an effect, although they fired at least
   // `fired` times when there was something to hit.
-  std::vector<FaultKind> WithoutEffect(std::uint64_t fired = 1) const;
+  std::vector<FaultKind> KindsWithoutEffect(std::uint64_t fired = 1) const;
 
  private:
   std::vector<LedgerEntry> entries_;

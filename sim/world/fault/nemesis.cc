@@ -30,7 +30,7 @@ std::vector<Family> FamiliesOf(const RandomFaultsSpec& spec) {
 }
 
 bool MayStopNodes(FaultKind kind) {
-  return InfoOf(kind).causes != NodeState::kRunning;
+  return InfoOf(kind).resulting_state != NodeState::kRunning;
 }
 
 // An old disk counts as a wipe, because the node also loses data that it has
@@ -125,7 +125,7 @@ class Nemesis {
   std::vector<FaultSpec> Draw() {
     const Nanos until =
         std::min(spec_.until.value_or(input_.run_length), input_.run_length);
-    const Random gaps(input_.seed, Purpose("nemesis.gap"));
+    const Random gaps(input_.seed, PurposeId("nemesis.gap"));
     Nanos at = spec_.from;
     for (std::uint64_t slot = 0;; ++slot) {
       RandomDraw draw = gaps.At(slot);
@@ -151,7 +151,7 @@ class Nemesis {
     std::uint64_t best = 0;
     for (const Family& family : families_) {
       if (family.common->weight == 0) continue;
-      const Random pick(input_.seed, Purpose("nemesis.pick"),
+      const Random pick(input_.seed, PurposeId("nemesis.pick"),
                         static_cast<std::uint64_t>(family.kind));
       const std::uint64_t wait = ExponentialQuantile32(pick.At(slot).Next());
       // Compares wait / weight with that of the winner, without the division.
@@ -166,7 +166,7 @@ class Nemesis {
   }
 
   FaultSpec DrawFault(const Family& family, std::uint64_t slot, Nanos at) {
-    RandomStream random(input_.seed, Purpose("nemesis.fault"),
+    RandomStream random(input_.seed, PurposeId("nemesis.fault"),
                         static_cast<std::uint64_t>(family.kind), slot);
     FaultSpec fault;
     fault.id = absl::StrCat(NameOf(family.kind), "-r", slot);
@@ -201,7 +201,7 @@ class Nemesis {
   // a separate random stream, so that other draws do not change.
   void MaybeTargetConfigNode(std::uint64_t slot, FaultSpec* fault) const {
     if (spec_.config == 0 || input_.config_nodes.empty()) return;
-    RandomStream random(input_.seed, Purpose("nemesis.config"),
+    RandomStream random(input_.seed, PurposeId("nemesis.config"),
                         static_cast<std::uint64_t>(fault->kind), slot);
     if (!random.Chance(spec_.config)) return;
     const bool leader = random.Below(2) == 0;
@@ -376,7 +376,7 @@ class Nemesis {
       case Role::kAll:
       case Role::kOthers:
       case Role::kLeaders:
-      case Role::kSame:
+      case Role::kTriggerNode:
         break;
     }
     return replicas;

@@ -10,7 +10,7 @@ namespace {
 
 LinkFault ToLinkFault(const FaultSpec& fault, std::uint64_t key) {
   LinkFault result;
-  result.key = RandomKey(key, Purpose("fault.link"));
+  result.random_key = RandomKey(key, PurposeId("fault.link"));
   if (fault.kind == FaultKind::kPartition) return result;
   const LinkParams& link = fault.link;
   result.kind = link.hold ? LinkFault::Kind::kHold : LinkFault::Kind::kDegraded;
@@ -31,7 +31,7 @@ class LinkInjector : public Injector {
 
   void Begin() override {
     id_ = context_.cluster->network().AddFault(
-        ToLinkFault(context_.fault->pinned, context_.key),
+        ToLinkFault(context_.fault->pinned, context_.random_key),
         context_.fault->links);
   }
 
@@ -40,7 +40,7 @@ class LinkInjector : public Injector {
   FaultEffect effect() const override {
     FaultEffect result;
     if (context_.fault->links.empty()) {
-      result.masked = "no link between these nodes";
+      result.mask_reason = "no link between these nodes";
       return result;
     }
     const LinkFaultEffect& effect = context_.cluster->network().effect(id_);
@@ -58,7 +58,7 @@ class LinkInjector : public Injector {
                       RoundedTime(effect.delay_total / count), " on average)");
     }
     Add(&result, effect.throttled, "throttled");
-    result.lingered_for = effect.blocks_for;
+    result.lingered_for = effect.lingered_for;
     return result;
   }
 

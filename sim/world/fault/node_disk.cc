@@ -15,8 +15,8 @@ namespace {
 // Whether recovery mistakes the loss for a write that a crash interrupted.
 // Recovery ends a log at the first unreadable record, unless later data proves
 // that the record was durable. `files`: all files on the disk, sorted.
-bool IsSilent(const DetectableLoss& loss,
-              const std::vector<std::string>& files) {
+bool IsSilentLoss(const DetectableLoss& loss,
+                  const std::vector<std::string>& files) {
   const auto file = std::lower_bound(files.begin(), files.end(), loss.path);
   if (file == files.end() || *file != loss.path) return false;
   // In SQLite's log, the data that proves a record durable is written only from
@@ -24,7 +24,7 @@ bool IsSilent(const DetectableLoss& loss,
   if (absl::EndsWith(loss.path, "-wal")) return true;
   constexpr Slice kSegment = "/wal-";
   const std::size_t name = Slice(loss.path).rfind(kSegment);
-  if (!loss.last || name == Slice::npos) return false;
+  if (!loss.at_end_of_file || name == Slice::npos) return false;
   // The header of the next segment also proves that the record was durable.
   const auto next = std::next(file);
   const Slice segments = Slice(loss.path).substr(0, name + kSegment.size());
@@ -40,33 +40,36 @@ NodeDisk::NodeDisk(SimDisk* disk) : disk_(disk) {
 
 void NodeDisk::AddCondition(const DiskCondition* condition) {
   conditions_.push_back(condition);
-  Apply();
+  ApplyConditions();
 }
 
 void NodeDisk::RemoveCondition(const DiskCondition* condition) {
   std::erase(conditions_, condition);
-  Apply();
+  ApplyConditions();
 }
 
-void NodeDisk::Apply() {
+void NodeDisk::ApplyConditions() {
   DiskCondition worst;
   for (const DiskCondition* one : conditions_) {
-    worst.factor = std::max(worst.factor, one->factor);
+    worst.slowdown_factor =
+        std::max(worst.slowdown_factor, one->slowdown_factor);
     worst.ignores_syncs |= one->ignores_syncs;
-    if (one->spare) {
-      worst.spare = std::min(worst.spare.value_or(*one->spare), *one->spare);
+    if (one->spare_bytes) {
+      worst.spare_bytes = std::min(
+          worst.spare_bytes.value_or(*one->spare_bytes), *one->spare_bytes);
     }
   }
-  disk_->SetSlow(worst.factor * 100);
+  disk_->SetSlowdown(worst.slowdown_factor * 100);
   disk_->SetIgnoresSyncs(worst.ignores_syncs);
   // Each call of SetFull grants the spare bytes again.
-  if (spare_ == worst.spare) return;
-  const bool fuller = spare_ && worst.spare && *worst.spare < *spare_;
-  spare_ = worst.spare;
+  if (spare_bytes_ == worst.spare_bytes) return;
+  const bool fuller =
+      spare_bytes_ && worst.spare_bytes && *worst.spare_bytes < *spare_bytes_;
+  spare_bytes_ = worst.spare_bytes;
   if (fuller) {
-    disk_->SetFull(std::min(*worst.spare, disk_->free_bytes()));
-  } else if (worst.spare) {
-    disk_->SetFull(*worst.spare);
+    disk_->SetFull(std::min(*worst.spare_bytes, disk_->free_bytes()));
+  } else if (worst.spare_bytes) {
+    disk_->SetFull(*worst.spare_bytes);
   } else {
     disk_->SetNotFull();
   }
@@ -74,29 +77,29 @@ void NodeDisk::Apply() {
 
 void NodeDisk::NoteCrash(const CrashReport& crash) {
   power_lost_ = true;
-  unsynced_ += crash.lost_after_ignored_sync;
+  lost_synced_count_ += crash.lost_after_ignored_sync;
   corrupt_ |= crash.lost_after_ignored_sync > 0;
 }
 
 void NodeDisk::NoteRolledBack(std::uint64_t files, bool noticed) {
-  if (!noticed) unsynced_ += files;
-  copied_ |= noticed && files > 0;
+  if (!noticed) lost_synced_count_ += files;
+  has_unreported_restore_ |= noticed && files > 0;
   corrupt_ |= files > 0;
 }
 
 void NodeDisk::NoteFlippedBits(const DetectableLoss& place) {
-  flipped_.push_back(place);
+  flipped_locations_.push_back(place);
   MarkCorrupt();
 }
 
 void NodeDisk::NoteBrokenSector(const DetectableLoss& place) {
-  broken_.push_back(place);
+  broken_sectors_.push_back(place);
   MarkCorrupt();
 }
 
 void NodeDisk::MarkCorrupt() {
   corrupt_ = true;
-  on_losses({.places = 1});
+  on_losses({.locations = 1});
 }
 
 void NodeDisk::ExpectMisreads(IoFaultId rule, bool once) {
@@ -104,17 +107,17 @@ void NodeDisk::ExpectMisreads(IoFaultId rule, bool once) {
 }
 
 std::uint64_t NodeDisk::SilentLossesOf(IoFaultId rule) const {
-  const auto silent = silent_.find(rule);
-  return silent == silent_.end() ? 0 : silent->second;
+  const auto silent = silent_losses_by_rule_.find(rule);
+  return silent == silent_losses_by_rule_.end() ? 0 : silent->second;
 }
 
 std::uint64_t NodeDisk::TakeCorruptLogTails() {
-  std::vector<DetectableLoss> places = std::exchange(flipped_, {});
-  const std::vector<DetectableLoss> broken = std::exchange(broken_, {});
+  std::vector<DetectableLoss> places = std::exchange(flipped_locations_, {});
+  const std::vector<DetectableLoss> broken = std::exchange(broken_sectors_, {});
   if (places.empty() && broken.empty()) return 0;
   const DurableImage image = disk_->VisibleImage();
   for (DetectableLoss& place : places)
-    place.last = looks_like_torn_tail(image, place);
+    place.at_end_of_file = looks_like_torn_tail(image, place);
   places.insert(places.end(), broken.begin(), broken.end());
   const std::vector<std::string> files = image.Files();
   return std::uint64_t(std::count_if(
@@ -123,30 +126,31 @@ std::uint64_t NodeDisk::TakeCorruptLogTails() {
         // were durable. The last seals are not synced (log_seal.h), so a power
         // loss may drop them.
         const bool sealed = absl::EndsWith(place.path, "-wal") && !power_lost_;
-        return !sealed && IsSilent(place, files);
+        return !sealed && IsSilentLoss(place, files);
       }));
 }
 
 void NodeDisk::NotifyDetectableLosses() {
-  auto places = std::pair(flipped_, broken_);
+  auto places = std::pair(flipped_locations_, broken_sectors_);
   const std::uint64_t ends = TakeCorruptLogTails();
   // The next crash may still turn these places into the end of a log.
   if (ends == 0) {
-    flipped_ = std::move(places.first);
-    broken_ = std::move(places.second);
+    flipped_locations_ = std::move(places.first);
+    broken_sectors_ = std::move(places.second);
   }
   on_losses(WithDetectableLosses({.silent = ends}));
 }
 
 DiskLosses NodeDisk::TakeLosses() {
   DiskLosses taken;
-  if (unsynced_ > unsynced_reported_) {
+  if (lost_synced_count_ > lost_synced_reported_) {
     // Each loss counts as two damaged places. It may hit a record, and also the
     // later record that proves the first one durable.
-    taken.silent = unsynced_ - std::exchange(unsynced_reported_, unsynced_);
-    taken.places = 2 * taken.silent;
+    taken.silent = lost_synced_count_ -
+                   std::exchange(lost_synced_reported_, lost_synced_count_);
+    taken.locations = 2 * taken.silent;
   }
-  if (std::exchange(copied_, false)) ++taken.places;
+  if (std::exchange(has_unreported_restore_, false)) ++taken.locations;
   taken.silent += TakeCorruptLogTails();
   return WithDetectableLosses(taken);
 }
@@ -158,10 +162,10 @@ DiskLosses NodeDisk::WithDetectableLosses(DiskLosses taken) {
        ++num_reported_losses_) {
     const DetectableLoss& loss =
         disk_->detectable_losses()[num_reported_losses_];
-    ++taken.places;
-    if (!IsSilent(loss, files)) continue;
+    ++taken.locations;
+    if (!IsSilentLoss(loss, files)) continue;
     ++taken.silent;
-    ++silent_[loss.fault];
+    ++silent_losses_by_rule_[loss.fault];
   }
   return taken;
 }
@@ -170,13 +174,13 @@ DiskLosses NodeDisk::NoteMisread(const DetectableLoss& place) {
   corrupt_ = true;
   // Recovery and engines retry a bad read. If the fault hits only one read, the
   // retry succeeds.
-  if (transient_misreads_.contains(place.fault)) return {.places = 1};
+  if (transient_misreads_.contains(place.fault)) return {.locations = 1};
   // The page counts as two damaged places. It may hold a record, and also the
   // later record that proves the first one durable.
-  DiskLosses losses{.places = 2};
-  if (IsSilent(place, disk_->VisibleImage().Files())) {
+  DiskLosses losses{.locations = 2};
+  if (IsSilentLoss(place, disk_->VisibleImage().Files())) {
     losses.silent = 1;
-    ++silent_[place.fault];
+    ++silent_losses_by_rule_[place.fault];
   }
   return losses;
 }

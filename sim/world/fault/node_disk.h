@@ -17,7 +17,7 @@ namespace wringer::sim {
 
 // Lost or wrong bytes that a boot may notice.
 struct DiskLosses {
-  std::uint64_t places = 0;
+  std::uint64_t locations = 0;
   // Number of losses that look like writes interrupted by a crash: nothing on
   // the disk shows that they had been synced.
   std::uint64_t silent = 0;
@@ -25,8 +25,9 @@ struct DiskLosses {
 
 // Several conditions may apply at once; the worst value of each field is used.
 struct DiskCondition {
-  std::uint32_t factor = 1;            // requests take this many times longer
-  std::optional<std::uint64_t> spare;  // bytes that are left on a full disk
+  std::uint32_t slowdown_factor = 1;  // requests take this many times longer
+  // Bytes that are left on a full disk.
+  std::optional<std::uint64_t> spare_bytes;
   bool ignores_syncs = false;
 };
 
@@ -95,11 +96,12 @@ class NodeDisk {
   }
   // Counts synced data that was lost because a sync was ignored or an old copy
   // of the disk was restored in a way that the node cannot detect.
-  std::uint64_t unsynced() const { return unsynced_; }
+  std::uint64_t lost_synced_count() const { return lost_synced_count_; }
   std::uint64_t SilentLossesOf(IoFaultId rule) const;
 
+  // Configures the disk for all conditions.
  private:
-  void Apply();  // configures the disk for all conditions
+  void ApplyConditions();
   DiskLosses TakeLosses();
   DiskLosses WithDetectableLosses(DiskLosses taken);
   void MarkCorrupt();
@@ -110,19 +112,20 @@ class NodeDisk {
 
   SimDisk* disk_;
   std::vector<const DiskCondition*> conditions_;
-  std::optional<std::uint64_t> spare_;  // as last given to the disk
+  std::optional<std::uint64_t> spare_bytes_;  // as last given to the disk
   bool corrupt_ = false;
   // Locations that were corrupted since the last TakeCorruptLogTails.
-  std::vector<DetectableLoss> flipped_;
-  std::vector<DetectableLoss> broken_;
+  std::vector<DetectableLoss> flipped_locations_;
+  std::vector<DetectableLoss> broken_sectors_;
   bool power_lost_ = false;  // last death: power loss or OS crash
-  std::set<IoFaultId>
-      transient_misreads_;  // rules after which a retry reads correctly
+  // Rules after which a retry reads correctly.
+  std::set<IoFaultId> transient_misreads_;
   std::size_t num_reported_losses_ = 0;  // detectable_losses() already reported
-  std::uint64_t unsynced_ = 0;
-  std::uint64_t unsynced_reported_ = 0;
-  bool copied_ = false;  // a detectable restore is not reported yet
-  std::map<IoFaultId, std::uint64_t> silent_;  // by rule
+  std::uint64_t lost_synced_count_ = 0;
+  std::uint64_t lost_synced_reported_ = 0;
+  // A detectable restore is not reported yet.
+  bool has_unreported_restore_ = false;
+  std::map<IoFaultId, std::uint64_t> silent_losses_by_rule_;  // by rule
 };
 
 }  // namespace wringer::sim

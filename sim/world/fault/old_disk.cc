@@ -40,9 +40,9 @@ class OldDiskInjector : public Injector {
     for (const NodeId node : context_.fault->nodes) {
       NodeDisk* const disk = context_.cluster->Disk(node);
       if (disk == nullptr) {
-        Mask(node, " has no disk");
+        RecordMaskReason(node, " has no disk");
       } else if (HasForeignDisk(context_, node)) {
-        Mask(node, kHadForeignDisk);
+        RecordMaskReason(node, kHadForeignDisk);
       } else {
         copies_.push_back({node, disk->disk().SyncedImage()});
         context_.cluster->NoteDiskCopied(node);
@@ -57,11 +57,11 @@ class OldDiskInjector : public Injector {
     std::vector<NodeId> nodes;
     for (const auto& [node, copy] : copies_) {
       if (!cluster.Up(node)) {
-        Mask(node, " was down when the copy was restored");
+        RecordMaskReason(node, " was down when the copy was restored");
         continue;
       }
       if (HasForeignDisk(context_, node)) {
-        Mask(node, kHadForeignDisk);
+        RecordMaskReason(node, kHadForeignDisk);
         continue;
       }
       const NodeCrashReport death =
@@ -82,7 +82,7 @@ class OldDiskInjector : public Injector {
       disk->NotifyDataLoss();
       cluster.Restart(node);
       nodes.push_back(node);
-      if (changed == 0) Mask(node, "'s disk had not changed");
+      if (changed == 0) RecordMaskReason(node, "'s disk had not changed");
       effect_.count += changed;
       if (!noticed) effect_.silent_losses += changed;
     }
@@ -101,9 +101,9 @@ class OldDiskInjector : public Injector {
 
   FaultEffect effect() const override {
     FaultEffect effect = effect_;
-    effect.masked = masked_;
-    if (!ended_ && effect.masked.empty()) {
-      effect.masked = "the copy was not restored";
+    effect.mask_reason = mask_reason_;
+    if (!ended_ && effect.mask_reason.empty()) {
+      effect.mask_reason = "the copy was not restored";
     }
     return effect;
   }
@@ -129,7 +129,7 @@ class ForeignDiskInjector : public Injector {
     const DurableImage copy = cluster.Disk(fault.disk_of)->disk().SyncedImage();
     for (const NodeId node : context_.fault->nodes) {
       if (const char* const why = WhyNotHit(node, copy)) {
-        Mask(node, why);
+        RecordMaskReason(node, why);
         continue;
       }
       cluster.Kill(node, CrashType::kProcess, {});
@@ -139,7 +139,7 @@ class ForeignDiskInjector : public Injector {
       disk.Restore(copy);
       cluster.Restart(node);
     }
-    effect_.masked = masked_;
+    effect_.mask_reason = mask_reason_;
     effect_.count = swapped_.size();
     if (swapped_.empty()) return;
     effect_.text = absl::StrCat("started with a copy of the disk of ",

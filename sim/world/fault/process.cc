@@ -15,7 +15,8 @@ namespace wringer::sim {
 namespace {
 
 // Appends text such as "3 messages lost", unless `count` is 0.
-void AppendPart(std::string* text, std::uint64_t count, Slice one, Slice many) {
+void AppendCountText(std::string* text, std::uint64_t count, Slice one,
+                     Slice many) {
   if (count == 0) return;
   absl::StrAppend(text, text->empty() ? "" : ", ", count, " ",
                   count == 1 ? one : many);
@@ -31,7 +32,7 @@ CrashType CrashTypeOf(FaultKind kind) {
 NodeState StateOf(const NodeFaults& faults) {
   NodeState state = NodeState::kRunning;
   for (const FaultSpec* fault : faults.all()) {
-    state = std::max(state, InfoOf(fault->kind).causes);
+    state = std::max(state, InfoOf(fault->kind).resulting_state);
   }
   return state;
 }
@@ -46,18 +47,18 @@ class CrashInjector : public Injector {
     for (const NodeId node : context_.fault->nodes) {
       NodeFaults& faults = context_.FaultsOn(node);
       if (wipes() && faults.Has(FaultKind::kForeignDisk)) {
-        Mask(node, " had the disk of another node");
+        RecordMaskReason(node, " had the disk of another node");
         continue;
       }
       if (recreates() && !cluster.IsContainer(node)) {
-        Mask(node, " is not a container");
+        RecordMaskReason(node, " is not a container");
         continue;
       }
       const bool reaches = CanAffect(node);
       faults.Add(&fault);
       down_.push_back(node);
       if (!reaches) {
-        Mask(node, " was already down");
+        RecordMaskReason(node, " was already down");
         already_down_.push_back(node);
         continue;
       }
@@ -68,17 +69,18 @@ class CrashInjector : public Injector {
       }
       const NodeCrashReport report = cluster.Kill(
           node, CrashTypeOf(fault.kind),
-          {.key = RandomKey(context_.key, Purpose("fault.death"), node.value()),
+          {.random_key = RandomKey(context_.random_key,
+                                   PurposeId("fault.death"), node.value()),
            .keep = fault.keep,
            .state = fault.state});
-      total_.messages += report.messages;
+      total_.messages_lost += report.messages_lost;
       total_.log_entries_lost += report.log_entries_lost;
       total_.units_lost += report.units_lost;
       total_.bytes_lost += report.bytes_lost;
       total_.sectors_torn += report.sectors_torn;
       total_.crash_states += report.crash_states;
       total_.files_erased += report.files_erased;
-      if (wipes() && report.files == 0) Mask(node, " had no files");
+      if (wipes() && report.files == 0) RecordMaskReason(node, " had no files");
       if (wipes() && cluster.NoteDiskReplaced(node, /*old_copy=*/false)) {
         ++silent_losses_;
       }
@@ -126,27 +128,28 @@ class CrashInjector : public Injector {
     effect.lost_on_disk = total_.units_lost + total_.sectors_torn;
     effect.silent_losses = silent_losses_;
     effect.crash_states = total_.crash_states;
-    effect.masked = masked_;
+    effect.mask_reason = mask_reason_;
     if (!recreated_.empty()) {
       effect.count = recreated_.size();
       effect.text = absl::StrJoin(recreated_, "; ");
       return effect;
     }
     if (killed + prolonged == 0) return effect;
-    AppendPart(&effect.text, total_.files_erased, "file erased",
-               "files erased");
-    AppendPart(&effect.text, total_.log_entries_lost, "unsynced log entry lost",
-               "unsynced log entries lost");
+    AppendCountText(&effect.text, total_.files_erased, "file erased",
+                    "files erased");
+    AppendCountText(&effect.text, total_.log_entries_lost,
+                    "unsynced log entry lost", "unsynced log entries lost");
     if (context_.fault->pinned.kind != FaultKind::kCrash) {
-      AppendPart(&effect.text, total_.units_lost, "unsynced change lost",
-                 "unsynced changes lost");
+      AppendCountText(&effect.text, total_.units_lost, "unsynced change lost",
+                      "unsynced changes lost");
       if (total_.bytes_lost > 0) {
         absl::StrAppend(&effect.text, " (", total_.bytes_lost, " bytes)");
       }
-      AppendPart(&effect.text, total_.sectors_torn, "sector torn",
-                 "sectors torn");
+      AppendCountText(&effect.text, total_.sectors_torn, "sector torn",
+                      "sectors torn");
     }
-    AppendPart(&effect.text, total_.messages, "message lost", "messages lost");
+    AppendCountText(&effect.text, total_.messages_lost, "message lost",
+                    "messages lost");
     if (shuts_down() && ended_process_)
       effect.text = "the stop signal was sent";
     if (effect.text.empty()) {
@@ -188,11 +191,11 @@ class CrashInjector : public Injector {
     const NodeState state =
         std::max(StateOf(context_.FaultsOn(node)), NodeState::kCrashed);
     return context_.cluster->Disk(node) != nullptr &&
-           InfoOf(context_.fault->pinned.kind).reaches >= state;
+           InfoOf(context_.fault->pinned.kind).worst_affected_state >= state;
   }
   bool IsOldestCrash(const NodeFaults& faults) const {
     for (const FaultSpec* fault : faults.all()) {
-      if (InfoOf(fault->kind).causes < NodeState::kCrashed) continue;
+      if (InfoOf(fault->kind).resulting_state < NodeState::kCrashed) continue;
       return fault == &context_.fault->pinned;
     }
     return false;
@@ -224,7 +227,7 @@ class PauseInjector : public Injector {
     began_ = context_.cluster->world().now();
     for (const NodeId node : context_.fault->nodes) {
       if (!context_.cluster->Up(node)) {
-        Mask(node, " was not running");
+        RecordMaskReason(node, " was not running");
         continue;
       }
       if (!context_.cluster->Paused(node)) context_.cluster->Pause(node);
@@ -250,11 +253,11 @@ class PauseInjector : public Injector {
     if (std::erase(paused_, node) == 0) return;
     context_.FaultsOn(node).Remove(&context_.fault->pinned);
     ended_ = context_.cluster->world().now();
-    if (ended_ == began_) Mask(node, " was killed immediately");
+    if (ended_ == began_) RecordMaskReason(node, " was killed immediately");
   }
 
   FaultEffect effect() const override {
-    FaultEffect effect{.count = 0, .text = {}, .masked = masked_};
+    FaultEffect effect{.count = 0, .text = {}, .mask_reason = mask_reason_};
     if (paused_.empty() && ended_ < 0) return effect;
     const Nanos until =
         paused_.empty() ? ended_ : context_.cluster->world().now();
@@ -282,7 +285,7 @@ class StallInjector : public Injector {
   void Begin() override {}
   void End() override {}
   FaultEffect effect() const override {
-    return {.count = 1, .text = "one thread was stalled", .masked = ""};
+    return {.count = 1, .text = "one thread was stalled", .mask_reason = ""};
   }
 };
 
@@ -295,7 +298,7 @@ class ResetInjector : public Injector {
       const std::uint64_t count = context_.cluster->Up(node)
                                       ? context_.cluster->ResetConnections(node)
                                       : 0;
-      if (count == 0) Mask(node, " had no connections");
+      if (count == 0) RecordMaskReason(node, " had no connections");
       reset_ += count;
     }
   }
@@ -304,7 +307,7 @@ class ResetInjector : public Injector {
     return {
         .count = reset_,
         .text = reset_ == 0 ? "" : Pluralize(reset_, "connection") + " reset",
-        .masked = masked_};
+        .mask_reason = mask_reason_};
   }
 
  private:
@@ -321,14 +324,15 @@ class KillProcessInjector : public Injector {
     FaultTarget& cluster = *context_.cluster;
     for (const NodeId node : context_.fault->nodes) {
       if (!cluster.Up(node)) {
-        Mask(node, " was not running");
+        RecordMaskReason(node, " was not running");
         continue;
       }
       std::string victim = cluster.KillProcess(
           node, context_.fault->pinned.process,
-          RandomKey(context_.key, Purpose("fault.process"), node.value()));
+          RandomKey(context_.random_key, PurposeId("fault.process"),
+                    node.value()));
       if (victim.empty()) {
-        Mask(node, " had no such process");
+        RecordMaskReason(node, " had no such process");
       } else {
         victims_.push_back(std::move(victim));
       }
@@ -340,7 +344,7 @@ class KillProcessInjector : public Injector {
             .text = victims_.empty()
                         ? ""
                         : "killed " + absl::StrJoin(victims_, ", "),
-            .masked = masked_};
+            .mask_reason = mask_reason_};
   }
 
  private:

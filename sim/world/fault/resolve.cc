@@ -14,7 +14,7 @@ namespace {
 
 using Nodes = std::vector<NodeId>;
 
-void Normalise(Nodes* nodes) {
+void SortAndDeduplicate(Nodes* nodes) {
   std::sort(nodes->begin(), nodes->end());
   nodes->erase(std::unique(nodes->begin(), nodes->end()), nodes->end());
 }
@@ -24,7 +24,7 @@ bool Contains(const Nodes& sorted, NodeId node) {
 }
 
 // `count` members of `from`, drawn without replacement, ascending.
-Nodes Choose(Nodes from, std::size_t count, RandomStream* random) {
+Nodes SampleNodes(Nodes from, std::size_t count, RandomStream* random) {
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t j = i + random->Below(from.size() - i);
     std::swap(from[i], from[j]);
@@ -39,10 +39,10 @@ class Resolver {
   Resolver(const FaultTarget& cluster, FaultKind kind, NodeId old_leader,
            std::uint64_t key)
       : cluster_(cluster),
-        excludes_drivers_(InfoOf(kind).breaks != FaultClass::kPartition),
+        excludes_drivers_(InfoOf(kind).fault_class != FaultClass::kPartition),
         replicas_(Eligible(cluster.Replicas())),
         old_leader_(old_leader),
-        random_(RandomKey(key, Purpose("fault.target"))),
+        random_(RandomKey(key, PurposeId("fault.target"))),
         undrawn_(replicas_) {}
 
   // Keeps "any" away from the single nodes that `list` names.
@@ -54,7 +54,7 @@ class Resolver {
         for (const NodeId node : NodesOf(target)) reserved_.push_back(node);
       }
     }
-    Normalise(&reserved_);
+    SortAndDeduplicate(&reserved_);
   }
 
   // Replaces each target of `*list` by nodes. ResolveOthers handles `others`.
@@ -70,7 +70,7 @@ class Resolver {
       if (some.empty() && IsOneNode(target)) unfilled_role_ = target.role;
       nodes.insert(nodes.end(), some.begin(), some.end());
     }
-    Normalise(&nodes);
+    SortAndDeduplicate(&nodes);
     named_.insert(named_.end(), nodes.begin(), nodes.end());
     list->clear();
     for (const NodeId node : nodes) list->push_back(Target::Node(node));
@@ -90,7 +90,7 @@ class Resolver {
 
   // `others` means every replica that the fault does not name elsewhere.
   void ResolveOthers() {
-    Normalise(&named_);
+    SortAndDeduplicate(&named_);
     for (std::vector<Target>* list : waiting_) {
       for (const NodeId node : replicas_) {
         if (!Contains(named_, node)) list->push_back(Target::Node(node));
@@ -129,7 +129,7 @@ class Resolver {
   Nodes DrawOne(Predicate fits) {
     Nodes candidates = undrawn_;
     while (!candidates.empty()) {
-      const Nodes one = Choose(candidates, 1, &random_);
+      const Nodes one = SampleNodes(candidates, 1, &random_);
       std::erase(candidates, one.front());
       if (!fits(one.front())) continue;
       std::erase(undrawn_, one.front());
@@ -154,7 +154,7 @@ class Resolver {
       }
       case Role::kMinority:
         if (replicas.empty()) return {};
-        return Choose(replicas, (replicas.size() - 1) / 2, &random_);
+        return SampleNodes(replicas, (replicas.size() - 1) / 2, &random_);
       case Role::kFollower:
         if (!cluster_.HasRoles()) return {};
         return DrawOne([&](NodeId node) {
@@ -174,8 +174,8 @@ class Resolver {
       }
       case Role::kLeaders:
         return cluster_.Leaders();
-      case Role::kOthers:  // ResolveOthers handles this role
-      case Role::kSame:    // the trigger had no node
+      case Role::kOthers:       // ResolveOthers handles this role
+      case Role::kTriggerNode:  // the trigger had no node
         break;
     }
     return {};
@@ -233,8 +233,8 @@ void AddBothWays(const Nodes& a, const Nodes& b, std::vector<LinkEnds>* links) {
 
 // The two groups that `bridge` connects: as given, or the other replicas split
 // in the middle.
-std::pair<Nodes, Nodes> Halves(const PartitionParams& partition,
-                               const FaultTarget& cluster) {
+std::pair<Nodes, Nodes> BridgeSides(const PartitionParams& partition,
+                                    const FaultTarget& cluster) {
   if (partition.sides.size() == 2) {
     return {AsNodes(partition.sides[0]), AsNodes(partition.sides[1])};
   }
@@ -273,7 +273,7 @@ void PartitionLinks(const PartitionParams& partition,
       break;
     case PartitionShape::kBridge: {
       if (!partition.bridge) break;  // no node has its role
-      auto [left, right] = Halves(partition, cluster);
+      auto [left, right] = BridgeSides(partition, cluster);
       std::erase(left, partition.bridge->node);
       std::erase(right, partition.bridge->node);
       AddBothWays(left, right, links);
@@ -282,7 +282,7 @@ void PartitionLinks(const PartitionParams& partition,
   }
 }
 
-bool HasEnds(const LinkParams& link) {
+bool HasEndpoints(const LinkParams& link) {
   return !link.from.empty() || !link.to.empty();
 }
 
@@ -291,7 +291,7 @@ void AddDegradedLinks(const LinkParams& link, const Nodes& left,
                       std::vector<LinkEnds>* links) {
   if (!link.between.empty()) {
     AddBothWays(left, right, links);
-  } else if (HasEnds(link)) {
+  } else if (HasEndpoints(link)) {
     AddOneWay(AsNodes(link.from), AsNodes(link.to), links);
   } else {
     AddOneWay(cluster.Replicas(), cluster.Replicas(), links);
@@ -356,14 +356,14 @@ std::string DescribeLink(const LinkParams& link,
   if (!link.between.empty()) {
     return absl::StrCat(Join(left), " <-> ", Join(right));
   }
-  if (!HasEnds(link)) return "every replica's links";
+  if (!HasEndpoints(link)) return "every replica's links";
   return absl::StrCat(Join(link.from), " -> ", Join(link.to));
 }
 
 }  // namespace
 
 std::uint64_t FaultKey(std::uint64_t seed, const FaultSpec& fault) {
-  return RandomKey(seed, Purpose("fault"), Hash64(fault.id));
+  return RandomKey(seed, PurposeId("fault"), Hash64(fault.id));
 }
 
 ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
@@ -389,11 +389,11 @@ ResolvedFault Resolve(const FaultSpec& fault, const FaultTarget& cluster,
   result.nodes = AllNodes(pinned);
   for (const Target& target : left) result.nodes.push_back(target.node);
   for (const Target& target : right) result.nodes.push_back(target.node);
-  Normalise(&result.nodes);
+  SortAndDeduplicate(&result.nodes);
   if (pinned.kind == FaultKind::kPartition) {
     PartitionLinks(pinned.partition, cluster, &result.links);
     result.target = DescribePartition(pinned.partition);
-  } else if (HasEnds(fault.link) && !HasEnds(pinned.link)) {
+  } else if (HasEndpoints(fault.link) && !HasEndpoints(pinned.link)) {
     // No node has the roles in `from` and `to`. Keep the roles, because two
     // empty lists would mean every link between replicas.
     pinned.link = fault.link;

@@ -12,30 +12,31 @@
 
 namespace wringer::sim {
 
-Machine::Machine(MachineParts parts, NodeId id, const DiskOptions& disk)
-    : parts_(std::move(parts)),
-      runtime_(parts_.world, id),
-      disk_(MakeDisk(parts_.world, disk)),
+Machine::Machine(MachineContext parts, NodeId id, const DiskOptions& disk)
+    : context_(std::move(parts)),
+      runtime_(context_.world, id),
+      disk_(MakeDisk(context_.world, disk)),
       node_disk_(disk_.get()) {}
 
 void Machine::Boot(absl::FunctionRef<void(env::Env*)> start) {
   WR_CHECK(!up());
-  const WorldScope scope(parts_.world, id());
+  const WorldScope scope(context_.world, id());
   runtime_.Boot();
-  bus_ = std::make_unique<SimBus>(parts_.network, &runtime_);
+  bus_ = std::make_unique<SimBus>(context_.network, &runtime_);
   files_ = MakeFileSystem(disk_.get(), &runtime_);
-  FileWatch watch{.hook = {}, .world = parts_.world};
-  if (parts_.on_disk_event) {
+  FileWatch watch{.hook = {}, .world = context_.world};
+  if (context_.on_disk_event) {
     watch.hook = [this](FaultEvent event) {
-      parts_.on_disk_event(event, id());
+      context_.on_disk_event(event, id());
     };
   }
-  if (parts_.before_disk_call) {
+  if (context_.before_disk_call) {
     watch.before = [this](Slice call, Slice path) {
-      if (up()) parts_.before_disk_call(&runtime_, call, path);
+      if (up()) context_.before_disk_call(&runtime_, call, path);
     };
   }
-  if (parts_.trace->on(env::Component::kDisk)) watch.trace = parts_.trace;
+  if (context_.trace->enabled(env::Component::kDisk))
+    watch.trace = context_.trace;
   if (watch.hook || watch.before || watch.trace != nullptr) {
     files_ = WatchFiles(std::move(files_), std::move(watch));
   }
@@ -45,12 +46,12 @@ void Machine::Boot(absl::FunctionRef<void(env::Env*)> start) {
                   .files = files_.get(),
                   .bus = bus_.get(),
                   .cpu = &runtime_,
-                  .trace = parts_.trace,
-                  .random_seed = parts_.world->seed(),
+                  .trace = context_.trace,
+                  .random_seed = context_.world->seed(),
                   .entropy = runtime_.Entropy()};
   start(&env_);
-  if (parts_.trace->on(env::Component::kNode)) {
-    parts_.trace->Log(env::Component::kNode, "node.boot", "");
+  if (context_.trace->enabled(env::Component::kNode)) {
+    context_.trace->Log(env::Component::kNode, "node.boot", "");
   }
 }
 
@@ -58,12 +59,12 @@ NodeCrashReport Machine::Kill(CrashType death, const PowerLossChoice& choice,
                               absl::FunctionRef<void()> destroy) {
   WR_CHECK(up());
   NodeCrashReport report;
-  const std::uint64_t lost_before = parts_.network->stats().lost;
+  const std::uint64_t lost_before = context_.network->stats().lost;
   runtime_.Fence();
   bus_->Fence();
-  report.messages = parts_.network->stats().lost - lost_before;
+  report.messages_lost = context_.network->stats().lost - lost_before;
   ApplyCrashToDisk(death, choice, &report);
-  const WorldScope scope(parts_.world, id());
+  const WorldScope scope(context_.world, id());
   runtime_.UnwindFibers();
   destroy();
   files_.reset();
@@ -83,27 +84,27 @@ void Machine::ApplyCrashToDisk(CrashType death, const PowerLossChoice& choice,
     case CrashType::kOsCrash: {
       const bool power = death == CrashType::kPowerLoss;
       DurableImage before;
-      if (parts_.on_disk_crash) before = disk_->VisibleImage();
+      if (context_.on_disk_crash) before = disk_->VisibleImage();
       const CrashReport crash =
           power ? LosePower(choice, report)
                 : disk_->OsCrash(
                       {.keep_ppm = static_cast<std::int32_t>(choice.keep),
-                       .key = choice.key});
+                       .random_key = choice.random_key});
       node_disk_.NoteCrash(crash);
       report->units_lost = crash.units_lost;
       report->bytes_lost = crash.bytes_lost;
       report->sectors_torn = crash.sectors_torn + crash.sectors_corrupted;
       TraceCrash(power ? "disk.power_loss" : "disk.os_crash", crash);
-      if (parts_.on_disk_crash &&
+      if (context_.on_disk_crash &&
           crash.units_lost + crash.sectors_corrupted > 0)
-        parts_.on_disk_crash(std::move(before), crash);
+        context_.on_disk_crash(std::move(before), crash);
       break;
     }
     case CrashType::kWipe: {
       const WipeReport wipe = disk_->Wipe();
       report->files = wipe.files;
       report->files_erased = wipe.files_erased;
-      parts_.trace->Log(
+      context_.trace->Log(
           env::Component::kDisk, "disk.wipe",
           absl::StrCat(wipe.files_erased, " of ", wipe.files, " files erased"));
       break;
@@ -115,11 +116,11 @@ CrashReport Machine::LosePower(const PowerLossChoice& choice,
                                NodeCrashReport* report) {
   if (choice.state == 0) {
     return disk_->PowerLoss({.keep_ppm = static_cast<std::int32_t>(choice.keep),
-                             .key = choice.key});
+                             .random_key = choice.random_key});
   }
   std::vector<CrashUnit> units = disk_->PendingUnits();
-  const CrashStates states = LegalCrashStates(disk_->options().profile, units,
-                                              kMaxCrashStates, choice.key);
+  const CrashStates states = LegalCrashStates(
+      disk_->options().profile, units, kMaxCrashStates, choice.random_key);
   report->crash_states = states.kept.size();
   const std::uint64_t chosen = std::min(choice.state, report->crash_states);
   KeepUnits(states.kept[chosen - 1], &units);
@@ -127,7 +128,7 @@ CrashReport Machine::LosePower(const PowerLossChoice& choice,
 }
 
 void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
-  if (!parts_.trace->on(env::Component::kDisk)) return;
+  if (!context_.trace->enabled(env::Component::kDisk)) return;
   std::string text = absl::StrCat(crash.units_lost, " of ", crash.units,
                                   " unsynced changes lost");
   if (crash.units_lost > 0) {
@@ -135,7 +136,7 @@ void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
       absl::StrAppend(&text, ", ", crash.bytes_lost, " B");
     absl::StrAppend(&text, ", in ", absl::StrJoin(crash.files, " "));
   }
-  parts_.trace->Log(env::Component::kDisk, event, text);
+  context_.trace->Log(env::Component::kDisk, event, text);
   for (const auto& [path, lost, kept, lost_size] : crash.losses) {
     std::vector<std::string> parts;
     if (lost.to > 0) {
@@ -150,8 +151,8 @@ void Machine::TraceCrash(Slice event, const CrashReport& crash) const {
       parts.push_back(absl::StrCat("kept unsynced writes in bytes ", kept.from,
                                    "..", kept.to));
     }
-    parts_.trace->Log(env::Component::kDisk, "disk.file_loss",
-                      absl::StrCat(path, " ", absl::StrJoin(parts, ", ")));
+    context_.trace->Log(env::Component::kDisk, "disk.file_loss",
+                        absl::StrCat(path, " ", absl::StrJoin(parts, ", ")));
   }
 }
 

@@ -31,7 +31,7 @@ using DiskCrashHook =
     std::function<void(DurableImage before, const CrashReport& crash)>;
 
 // All must outlive the machine.
-struct MachineParts {
+struct MachineContext {
   World* world = nullptr;
   SimNetwork* network = nullptr;
   env::Trace* trace = nullptr;
@@ -42,7 +42,7 @@ struct MachineParts {
 
 class Machine {
  public:
-  Machine(MachineParts parts, NodeId id, const DiskOptions& disk);
+  Machine(MachineContext parts, NodeId id, const DiskOptions& disk);
   Machine(const Machine&) = delete;
   Machine& operator=(const Machine&) = delete;
 
@@ -75,7 +75,7 @@ class Machine {
   CrashReport LosePower(const PowerLossChoice& choice, NodeCrashReport* report);
   void TraceCrash(Slice event, const CrashReport& crash) const;
 
-  const MachineParts parts_;
+  const MachineContext context_;
   NodeRuntime runtime_;
   std::unique_ptr<SimDisk> disk_;
   NodeDisk node_disk_;

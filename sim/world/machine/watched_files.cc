@@ -12,14 +12,14 @@ namespace {
 
 // The event that an operation causes if it succeeds.
 using DiskEvent = std::optional<FaultEvent>;
-constexpr DiskEvent kChanges = FaultEvent::kDiskChange;
-constexpr DiskEvent kWrites = FaultEvent::kDiskWrite;
-constexpr DiskEvent kSyncs = FaultEvent::kDiskSync;
-constexpr DiskEvent kOnlyReads = std::nullopt;
+constexpr DiskEvent kChangeEvent = FaultEvent::kDiskChange;
+constexpr DiskEvent kWriteEvent = FaultEvent::kDiskWrite;
+constexpr DiskEvent kSyncEvent = FaultEvent::kDiskSync;
+constexpr DiskEvent kNoEvent = std::nullopt;
 
 void CallHook(const FileWatch& watch, DiskEvent event) {
   if (!watch.hook || !event) return;
-  if (event != kChanges) watch.hook(*event);
+  if (event != kChangeEvent) watch.hook(*event);
   watch.hook(FaultEvent::kDiskChange);
 }
 
@@ -51,36 +51,36 @@ class WatchedFile final : public env::File {
   absl::Status ReadAt(std::uint64_t offset, std::size_t n,
                       std::string* out) override {
     const auto call = [&] { return file_->ReadAt(offset, n, out); };
-    return CallAndReport(watch_, kOnlyReads, call, "read", "disk.read", path_,
+    return CallAndReport(watch_, kNoEvent, call, "read", "disk.read", path_,
                          " ", n, " B at ", offset);
   }
   absl::Status WriteAt(std::uint64_t offset, Slice bytes) override {
     const auto call = [&] { return file_->WriteAt(offset, bytes); };
-    return CallAndReport(watch_, kWrites, call, "write", "disk.write", path_,
-                         " ", bytes.size(), " B at ", offset);
+    return CallAndReport(watch_, kWriteEvent, call, "write", "disk.write",
+                         path_, " ", bytes.size(), " B at ", offset);
   }
   absl::Status WriteAtomically(std::uint64_t offset, Slice bytes) override {
     const auto call = [&] { return file_->WriteAtomically(offset, bytes); };
-    return CallAndReport(watch_, kWrites, call, "write", "disk.write", path_,
-                         " ", bytes.size(), " B at ", offset);
+    return CallAndReport(watch_, kWriteEvent, call, "write", "disk.write",
+                         path_, " ", bytes.size(), " B at ", offset);
   }
   absl::Status Truncate(std::uint64_t size) override {
     const auto call = [&] { return file_->Truncate(size); };
-    return CallAndReport(watch_, kChanges, call, "ftruncate", "disk.truncate",
-                         path_, " to ", size, " B");
+    return CallAndReport(watch_, kChangeEvent, call, "ftruncate",
+                         "disk.truncate", path_, " to ", size, " B");
   }
   absl::Status Allocate(std::uint64_t size) override {
     const auto call = [&] { return file_->Allocate(size); };
-    return CallAndReport(watch_, kChanges, call, "fallocate", "disk.allocate",
-                         path_, " to ", size, " B");
+    return CallAndReport(watch_, kChangeEvent, call, "fallocate",
+                         "disk.allocate", path_, " to ", size, " B");
   }
   absl::Status Sync() override {
     const auto call = [&] { return file_->Sync(); };
-    return CallAndReport(watch_, kSyncs, call, "fsync", "disk.sync", path_);
+    return CallAndReport(watch_, kSyncEvent, call, "fsync", "disk.sync", path_);
   }
   absl::Status DataSync() override {
     const auto call = [&] { return file_->DataSync(); };
-    return CallAndReport(watch_, kSyncs, call, "fsync", "disk.sync", path_);
+    return CallAndReport(watch_, kSyncEvent, call, "fsync", "disk.sync", path_);
   }
   std::uint64_t Size() const override { return file_->Size(); }
   void Advise(env::Advice advice) override { file_->Advise(advice); }
@@ -105,7 +105,7 @@ class WatchedFiles final : public env::FileSystem {
       return result.status();
     };
     const absl::Status opened = CallAndReport(
-        watch_, options.create || options.truncate ? kChanges : kOnlyReads,
+        watch_, options.create || options.truncate ? kChangeEvent : kNoEvent,
         call, "open", options.create ? "disk.create" : "disk.open", path);
     if (!opened.ok()) return opened;
     return std::unique_ptr<env::File>(
@@ -113,21 +113,23 @@ class WatchedFiles final : public env::FileSystem {
   }
   absl::Status Remove(Slice path) override {
     const auto call = [&] { return files_->Remove(path); };
-    return CallAndReport(watch_, kChanges, call, "unlink", "disk.remove", path);
+    return CallAndReport(watch_, kChangeEvent, call, "unlink", "disk.remove",
+                         path);
   }
   absl::Status Rename(Slice from, Slice to) override {
     const auto call = [&] { return files_->Rename(from, to); };
-    return CallAndReport(watch_, kChanges, call, "rename", "disk.rename", from,
-                         " to ", to);
+    return CallAndReport(watch_, kChangeEvent, call, "rename", "disk.rename",
+                         from, " to ", to);
   }
   absl::Status Link(Slice from, Slice to) override {
     const auto call = [&] { return files_->Link(from, to); };
-    return CallAndReport(watch_, kChanges, call, "link", "disk.link", from,
+    return CallAndReport(watch_, kChangeEvent, call, "link", "disk.link", from,
                          " as ", to);
   }
   absl::Status MakeDirectory(Slice path) override {
     const auto call = [&] { return files_->MakeDirectory(path); };
-    return CallAndReport(watch_, kChanges, call, "mkdir", "disk.mkdir", path);
+    return CallAndReport(watch_, kChangeEvent, call, "mkdir", "disk.mkdir",
+                         path);
   }
   absl::StatusOr<std::vector<std::string>> List(Slice path) override {
     if (watch_.before) watch_.before("getdents", path);
@@ -139,7 +141,7 @@ class WatchedFiles final : public env::FileSystem {
   }
   absl::Status SyncDirectory(Slice path) override {
     const auto call = [&] { return files_->SyncDirectory(path); };
-    return CallAndReport(watch_, kSyncs, call, "fsync", "disk.sync", path);
+    return CallAndReport(watch_, kSyncEvent, call, "fsync", "disk.sync", path);
   }
   std::uint64_t FreeBytes() const override { return files_->FreeBytes(); }
   env::DeviceInfo Device() const override { return files_->Device(); }

@@ -11,7 +11,7 @@
 namespace wringer::sim {
 namespace {
 
-SyncFailure Translate(AfterFsyncError rule) {
+SyncFailure ToSyncFailure(AfterFsyncError rule) {
   switch (rule) {
     case AfterFsyncError::kCleanButLost:
       return SyncFailure::kCleanButLost;
@@ -113,8 +113,8 @@ absl::StatusOr<DiskOptions> DiskOptionsOf(const Scenario& scenario, NodeId node,
       DiskOptions options,
       MakeDiskOptions(NameOf(spec.file_system), NameOf(spec.device)));
   options.seed = seed;
-  options.disk = node.value();
-  options.profile.sync_failure = Translate(spec.after_fsync_error);
+  options.disk_id = node.value();
+  options.profile.sync_failure = ToSyncFailure(spec.after_fsync_error);
   if (spec.flush.has_value()) {
     options.device.flush_min = spec.flush->low;
     options.device.flush_max = spec.flush->high;
@@ -132,7 +132,7 @@ absl::StatusOr<DiskOptions> DiskOptionsOf(const Scenario& scenario, NodeId node,
 
 void SetClocks(const ClockSpec& spec, NodeRuntime* runtime) {
   constexpr std::int64_t kPpbPerPpm = 1000;
-  RandomDraw draw(RandomKey(runtime->world()->seed(), Purpose("clock")),
+  RandomDraw draw(RandomKey(runtime->world()->seed(), PurposeId("clock")),
                   runtime->id().value());
   runtime->SetWallOffset(draw.Between(spec.offset.low, spec.offset.high));
   runtime->SetDrift(draw.Between(spec.drift.low, spec.drift.high) * kPpbPerPpm);

@@ -22,7 +22,7 @@ LinkFaultId SimNetwork::AddFault(const LinkFault& fault,
         RescheduleQueuedMessages(link, old_rate);
     if (fault.kind == LinkFault::Kind::kCut) {
       ++link.cuts;
-      if (fifo_) Reset(index, &faults_[number].effect);
+      if (fifo_) ResetConnection(index, &faults_[number].effect);
     } else if (fault.kind == LinkFault::Kind::kHold) {
       ++link.holds;
       while (Message* const message = link.in_flight.head()) {
@@ -46,8 +46,8 @@ void SimNetwork::RemoveFault(LinkFaultId id) {
     std::erase(link.faults, number);
     RescheduleQueuedMessages(link, old_rate);
     if (LinkFaultEffect& effect = faults_[number].effect; effect.delayed > 0) {
-      effect.blocks_for =
-          std::max(effect.blocks_for, link.last_arrival - world_->now());
+      effect.lingered_for =
+          std::max(effect.lingered_for, link.last_arrival - world_->now());
     }
     if (faults_[number].fault.kind == LinkFault::Kind::kCut) --link.cuts;
     if (faults_[number].fault.kind == LinkFault::Kind::kHold) {
@@ -57,7 +57,7 @@ void SimNetwork::RemoveFault(LinkFaultId id) {
              message = message->next) {
           ++faults_[number].effect.released;
         }
-        Release(index);
+        ReleaseHeldMessages(index);
       }
     }
   }
@@ -68,7 +68,7 @@ const LinkFaultEffect& SimNetwork::effect(LinkFaultId id) const {
   return faults_[id.value() - 1].effect;
 }
 
-void SimNetwork::Reset(std::uint32_t index, LinkFaultEffect* effect) {
+void SimNetwork::ResetConnection(std::uint32_t index, LinkFaultEffect* effect) {
   Link& link = links_[index];
   while (!link.in_flight.empty()) {
     ++effect->reset;
@@ -80,16 +80,16 @@ void SimNetwork::Reset(std::uint32_t index, LinkFaultEffect* effect) {
 void SimNetwork::Hold(Message* message) {
   Link& link = links_[message->link];
   message->event = EventId();
-  // While the message is held, `arrives` stores its remaining travel time.
+  // While the message is held, `arrives_at` stores its remaining travel time.
   // A fault that limits the bandwidth may end first, so its queue is left out
-  // here, and Release builds it again.
+  // here, and ReleaseHeldMessages builds it again.
   const bool throttled = RateOf(link).second != kNoIndex;
   if (throttled) link.last_arrival = link.transmit_free_at = 0;
   const Nanos from = std::max(
-      throttled ? std::exchange(message->transmit_end, 0) : message->departs,
+      throttled ? std::exchange(message->transmit_end, 0) : message->departs_at,
       world_->now());
-  message->arrives = std::max<Nanos>(message->arrives - from, 0);
-  message->departs = 0;
+  message->arrives_at = std::max<Nanos>(message->arrives_at - from, 0);
+  message->departs_at = 0;
   link.held.Append(message);
   for (const std::uint32_t fault : link.faults) {
     if (faults_[fault].fault.kind == LinkFault::Kind::kHold) {
@@ -102,8 +102,8 @@ void SimNetwork::Hold(Message* message) {
 // `added` probability of each fault. A single draw decides, so a message that
 // is hit without a fault is also hit with it. A drawn value below `base_ppm` is
 // attributed to the model, a higher value to the faults.
-bool SimNetwork::ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
-                                  std::uint32_t base_ppm,
+bool SimNetwork::ChanceWithFaults(Link& link, DrawKind draw,
+                                  std::uint64_t ordinal, std::uint32_t base_ppm,
                                   std::uint32_t LinkDegradation::* added,
                                   std::uint64_t LinkFaultEffect::* count) {
   if (!NeedsDraw(link, base_ppm)) return false;
@@ -124,12 +124,12 @@ bool SimNetwork::ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
 }
 
 Nanos SimNetwork::DrawReorderDelay(Link& link, std::uint64_t ordinal) {
-  if (!ChanceWithFaults(link, Draw::kReorder, ordinal, link.model.reorder_ppm,
-                        &LinkDegradation::reorder_ppm,
+  if (!ChanceWithFaults(link, DrawKind::kReorder, ordinal,
+                        link.model.reorder_ppm, &LinkDegradation::reorder_ppm,
                         &LinkFaultEffect::reordered)) {
     return 0;
   }
-  RandomDraw draw = DrawFor(link, ordinal, Draw::kReorder);
+  RandomDraw draw = DrawFor(link, ordinal, DrawKind::kReorder);
   draw.Next();  // skip the draw that ChanceWithFaults has used
   return draw.Between(0, link.model.reorder_by);
 }
@@ -137,12 +137,12 @@ Nanos SimNetwork::DrawReorderDelay(Link& link, std::uint64_t ordinal) {
 void SimNetwork::MaybeCorrupt(Link& link, std::uint64_t ordinal,
                               std::string* bytes) {
   if (bytes->empty()) return;
-  if (!ChanceWithFaults(link, Draw::kCorrupt, ordinal, 0,
+  if (!ChanceWithFaults(link, DrawKind::kCorrupt, ordinal, 0,
                         &LinkDegradation::corrupt_ppm,
                         &LinkFaultEffect::corrupted)) {
     return;
   }
-  RandomDraw draw = DrawFor(link, ordinal, Draw::kCorrupt);
+  RandomDraw draw = DrawFor(link, ordinal, DrawKind::kCorrupt);
   draw.Next();  // skip the draw that ChanceWithFaults has used
   const std::uint64_t bit = draw.Below(bytes->size() * 8);
   char& byte = (*bytes)[bit / 8];
@@ -155,8 +155,8 @@ Nanos SimNetwork::FaultDelay(Link& link, std::uint64_t ordinal) {
   for (const std::uint32_t fault : link.faults) {
     const Latency& added = faults_[fault].fault.degradation.latency;
     if (added.high == 0 && added.tail == 0) continue;
-    RandomDraw draw(DrawFor(link, ordinal, Draw::kExtra).Next(),
-                    faults_[fault].fault.key);
+    RandomDraw draw(DrawFor(link, ordinal, DrawKind::kExtra).Next(),
+                    faults_[fault].fault.random_key);
     Nanos delay = draw.Between(added.low, added.high);
     if (added.tail > 0) delay += draw.Exponential(added.tail);
     if (draw.Below(std::uint64_t{1'000'000}) >=

@@ -55,7 +55,7 @@ struct LinkFault {
   };
   Kind kind = Kind::kCut;
   // Key of the fault's random draws. It does not depend on other faults.
-  std::uint64_t key = 0;
+  std::uint64_t random_key = 0;
   LinkDegradation degradation{};
 };
 
@@ -73,7 +73,7 @@ struct LinkFaultEffect {
   Nanos delay_total = 0;        // sum of the added latency
   std::uint64_t throttled = 0;  // messages that waited for bandwidth
   // fifo: how long delayed messages block their links after the fault ended.
-  Nanos blocks_for = 0;
+  Nanos lingered_for = 0;
 
   bool any() const {
     return stopped + reset + held + lost + duplicated + reordered + corrupted +

@@ -23,17 +23,17 @@ struct Message {
   std::string bytes;
   std::uint64_t id = 0;  // sequence number in the run, from 1
   // When the message leaves the sender, and when it reaches the receiver. While
-  // a fault holds it back, `arrives - departs` is the remaining travel time.
-  Nanos departs = 0;
-  Nanos arrives = 0;
-  // When the link has sent the last byte of the message. Later than `departs`
-  // if the link's bandwidth is limited.
+  // a fault holds it back, `arrives_at - departs` is the remaining travel time.
+  Nanos departs_at = 0;
+  Nanos arrives_at = 0;
+  // When the link has sent the last byte of the message. Later than
+  // `departs_at` if the link's bandwidth is limited.
   Nanos transmit_end = 0;
   EventId event;                // 0 while a fault holds it back
   Message* previous = nullptr;  // on its link
   Message* next = nullptr;      // on its link, or in the free list
   std::uint32_t link = 0;
-  bool ahead = false;  // see env::MessageBus::SendUrgent
+  bool urgent = false;  // see env::MessageBus::SendUrgent
   SimNetwork* network = nullptr;
 };
 

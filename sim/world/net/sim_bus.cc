@@ -34,7 +34,7 @@ void SimBus::Send(NodeId to, std::string bytes) {
   network_->Send(this, to, std::move(bytes));
 }
 
-bool SimBus::Backlogged(NodeId to) const {
+bool SimBus::IsBacklogged(NodeId to) const {
   return !fenced_ && network_->Backlogged(this, to);
 }
 
@@ -49,7 +49,7 @@ void SimBus::SetReceiver(env::MessageReceiver* receiver) {
 
 // The node measures the time with its own clock, which may drift.
 Nanos SimBus::QueueingDelay() const {
-  const Nanos waited = runtime_->world()->now() - arrived_;
+  const Nanos waited = runtime_->world()->now() - arrival_time_;
   return waited + waited / kMicrosecond * runtime_->drift() / 1'000'000;
 }
 

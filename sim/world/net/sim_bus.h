@@ -30,7 +30,7 @@ class SimBus final : public env::MessageBus {
   // env::MessageBus.
   std::string AcquireBuffer() override;
   void Send(NodeId to, std::string bytes) override;
-  bool Backlogged(NodeId to) const override;
+  bool IsBacklogged(NodeId to) const override;
   void SendUrgent(NodeId to, std::string bytes) override;
   void SetReceiver(env::MessageReceiver* receiver) override;
   Nanos QueueingDelay() const override;
@@ -40,10 +40,10 @@ class SimBus final : public env::MessageBus {
 
   SimNetwork* network_;
   NodeRuntime* runtime_;
-  std::uint32_t party_ = 0;
+  std::uint32_t party_index_ = 0;
   Incarnation incarnation_;
   env::MessageReceiver* receiver_ = nullptr;
-  Nanos arrived_ = 0;  // true time, of the message that is being delivered
+  Nanos arrival_time_ = 0;  // true time, of the message that is being delivered
   bool fenced_ = false;
 };
 

@@ -12,9 +12,9 @@
 namespace wringer::sim {
 namespace {
 
-constexpr std::uint64_t kLinkPurpose = Purpose("net.link");
+constexpr std::uint64_t kLinkPurpose = PurposeId("net.link");
 // A message from a node to itself takes this long. Link faults do not hit it.
-constexpr Nanos kLoopback = 1 * kMicrosecond;
+constexpr Nanos kLoopbackLatency = 1 * kMicrosecond;
 
 }  // namespace
 
@@ -22,7 +22,7 @@ SimNetwork::SimNetwork(World* world, const NetworkOptions& options)
     : world_(world),
       fifo_(options.fifo),
       port_bytes_per_second_(options.port_bytes_per_second) {
-  world->OnDropped(&SimNetwork::OnArrival, &SimNetwork::OnGateDropped);
+  world->AddDropHook(&SimNetwork::OnArrival, &SimNetwork::OnGateDropped);
   std::vector<NodeId> servers = options.servers;
   std::sort(servers.begin(), servers.end());
   WR_CHECK(std::adjacent_find(servers.begin(), servers.end()) == servers.end());
@@ -43,13 +43,13 @@ SimNetwork::SimNetwork(World* world, const NetworkOptions& options)
       link.to = parties_[to].id;
       link.from_party = from;
       link.to_party = to;
-      link.key = RandomKey(world->seed(), kLinkPurpose, link.from.value(),
-                           link.to.value());
-      link.latency_key = DrawKey(link, Draw::kLatency);
+      link.random_key = RandomKey(world->seed(), kLinkPurpose,
+                                  link.from.value(), link.to.value());
+      link.latency_key = DrawKey(link, DrawKind::kLatency);
       link.model = options.model;
       if (from == to) {
         link.model = {};
-        link.model.latency = {kLoopback, kLoopback, 0};
+        link.model.latency = {kLoopbackLatency, kLoopbackLatency, 0};
         link.model.bytes_per_second = 0;
       }
     }
@@ -58,7 +58,7 @@ SimNetwork::SimNetwork(World* world, const NetworkOptions& options)
 
 SimNetwork::~SimNetwork() {
   for (Link& link : links_) {
-    world_->Cancel(link.reset);
+    world_->Cancel(link.reset_event);
     for (const Message* message = link.in_flight.head(); message != nullptr;
          message = message->next) {
       world_->Cancel(message->event);
@@ -131,7 +131,7 @@ void SimNetwork::SetTrace(NodeId party, env::Trace* trace) {
   parties_[index].trace = trace;
 }
 
-std::uint64_t SimNetwork::WaitingFor(NodeId party) const {
+std::uint64_t SimNetwork::CountWaitingMessages(NodeId party) const {
   const std::uint32_t to = PartyIndex(party);
   std::uint64_t count = 0;
   for (std::uint32_t from = 0; from < parties_.size(); ++from) {
@@ -139,7 +139,7 @@ std::uint64_t SimNetwork::WaitingFor(NodeId party) const {
     if (index == kNoIndex) continue;
     for (const Message* message = links_[index].in_flight.head();
          message != nullptr; message = message->next) {
-      if (message->arrives <= world_->now()) ++count;
+      if (message->arrives_at <= world_->now()) ++count;
     }
   }
   return count;
@@ -150,8 +150,9 @@ std::vector<Nanos> SimNetwork::SendingTimes() const {
   const auto add = [&](Nanos total, Nanos free) {
     times.push_back(total - std::clamp<Nanos>(free - world_->now(), 0, total));
   };
-  for (const Party& party : parties_) add(party.sending, party.port_free_at);
-  for (const Link& link : links_) add(link.sending, link.transmit_free_at);
+  for (const Party& party : parties_)
+    add(party.sending_time, party.port_free_at);
+  for (const Link& link : links_) add(link.sending_time, link.transmit_free_at);
   return times;
 }
 
@@ -161,16 +162,16 @@ bool SimNetwork::Connected(NodeId from, NodeId to) const {
 }
 
 void SimNetwork::Attach(SimBus* bus) {
-  bus->party_ = PartyIndex(bus->runtime_->id());
-  WR_CHECK(bus->party_ != kNoIndex);
-  WR_CHECK(parties_[bus->party_].bus == nullptr);
-  parties_[bus->party_].bus = bus;
-  parties_[bus->party_].refuses_connections = false;
+  bus->party_index_ = PartyIndex(bus->runtime_->id());
+  WR_CHECK(bus->party_index_ != kNoIndex);
+  WR_CHECK(parties_[bus->party_index_].bus == nullptr);
+  parties_[bus->party_index_].bus = bus;
+  parties_[bus->party_index_].refuses_connections = false;
   // While the receiver was down, its arrival events belonged to no node (see
   // ScheduleArrival). Schedule them again for the receiver, so that they wait
   // if its new incarnation is paused or busy.
   for (std::uint32_t from = 0; from < parties_.size(); ++from) {
-    const std::uint32_t index = LinkIndex(from, bus->party_);
+    const std::uint32_t index = LinkIndex(from, bus->party_index_);
     if (index == kNoIndex) continue;
     links_[index].last_arrival = 0;
     for (Message* message = links_[index].in_flight.head(); message != nullptr;
@@ -182,15 +183,15 @@ void SimNetwork::Attach(SimBus* bus) {
 }
 
 void SimNetwork::Detach(SimBus* bus) {
-  WR_CHECK(parties_[bus->party_].bus == bus);
-  parties_[bus->party_].bus = nullptr;
-  parties_[bus->party_].port_free_at = 0;
+  WR_CHECK(parties_[bus->party_index_].bus == bus);
+  parties_[bus->party_index_].bus = nullptr;
+  parties_[bus->party_index_].port_free_at = 0;
   const auto count = static_cast<std::uint32_t>(parties_.size());
   for (std::uint32_t other = 0; other < count; ++other) {
-    const std::uint32_t out = LinkIndex(bus->party_, other);
-    const std::uint32_t in = LinkIndex(other, bus->party_);
-    if (out != kNoIndex) SenderDied(out);
-    if (in != kNoIndex) ReceiverDied(in);
+    const std::uint32_t out = LinkIndex(bus->party_index_, other);
+    const std::uint32_t in = LinkIndex(other, bus->party_index_);
+    if (out != kNoIndex) OnSenderDied(out);
+    if (in != kNoIndex) OnReceiverDied(in);
   }
 }
 
@@ -210,14 +211,14 @@ void SimNetwork::Detach(SimBus* bus) {
 [[gnu::always_inline]] inline void SimNetwork::ScheduleArrival(
     Message* message) {
   Link& link = links_[message->link];
-  if (fifo_ && !message->ahead) {
-    message->arrives = std::max(message->arrives, link.last_arrival);
-    link.last_arrival = message->arrives;
+  if (fifo_ && !message->urgent) {
+    message->arrives_at = std::max(message->arrives_at, link.last_arrival);
+    link.last_arrival = message->arrives_at;
   }
   // The world drops events for a dead node. If the receiver is down, schedule
   // the event without a node; Attach schedules it again after a restart.
   const bool up = parties_[link.to_party].bus != nullptr;
-  message->event = world_->Schedule({.at = message->arrives,
+  message->event = world_->Schedule({.at = message->arrives_at,
                                      .kind = EventKind::kDelivery,
                                      .node = up ? link.to : kNoNode,
                                      .incarnation = {},
@@ -232,11 +233,11 @@ void SimNetwork::Detach(SimBus* bus) {
   message->id = next_id_++;
   message->network = this;
   message->link = static_cast<std::uint32_t>(&link - links_.data());
-  message->departs = departs;
-  message->arrives = departs + travel;
+  message->departs_at = departs;
+  message->arrives_at = departs + travel;
   message->transmit_end =
       ahead ? departs : std::max(departs, link.transmit_free_at);
-  message->ahead = ahead;
+  message->urgent = ahead;
   if (link.holds > 0) {
     Hold(message);
   } else {
@@ -248,23 +249,23 @@ void SimNetwork::Detach(SimBus* bus) {
 
 bool SimNetwork::Backlogged(const SimBus* bus, NodeId to) const {
   constexpr Nanos kNoticeable = 10 * kMillisecond;
-  const std::uint32_t index = LinkIndex(bus->party_, PartyIndex(to));
-  return index != kNoIndex && std::max(parties_[bus->party_].port_free_at,
+  const std::uint32_t index = LinkIndex(bus->party_index_, PartyIndex(to));
+  return index != kNoIndex && std::max(parties_[bus->party_index_].port_free_at,
                                        links_[index].transmit_free_at) >
                                   bus->runtime_->busy_until() + kNoticeable;
 }
 
 void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes, bool ahead) {
-  const std::uint32_t index = LinkIndex(bus->party_, PartyIndex(to));
+  const std::uint32_t index = LinkIndex(bus->party_index_, PartyIndex(to));
   if (index == kNoIndex) {
     ++stats_.misaddressed;
     return;
   }
   Link& link = links_[index];
-  const std::uint64_t ordinal = link.sent++;
+  const std::uint64_t ordinal = link.next_ordinal++;
   ++stats_.messages;
   stats_.bytes += bytes.size();
-  if (Traced(link.from_party)) TraceSend(link, next_id_, bytes.size());
+  if (IsTraced(link.from_party)) TraceSend(link, next_id_, bytes.size());
   for (MessageWatcher* watcher : watchers_) {
     watcher->OnSent({next_id_, link.from, link.to, bytes});
   }
@@ -274,7 +275,8 @@ void SimNetwork::Send(SimBus* bus, NodeId to, std::string&& bytes, bool ahead) {
     return;
   }
   const Nanos ready = bus->runtime_->busy_until();
-  const Nanos departs = ahead ? ready : LeavePort(link, ready, bytes.size());
+  const Nanos departs =
+      ahead ? ready : QueueAtSenderPort(link, ready, bytes.size());
   const Nanos travel = TravelTime(link, ordinal, departs, bytes.size(), ahead);
   if (!link.faults.empty()) MaybeCorrupt(link, ordinal, &bytes);
   const bool twice = DrawDuplicate(link, ordinal);
@@ -307,28 +309,28 @@ std::uint64_t SimNetwork::RescheduleQueuedMessages(Link& link,
   for (Message* message = link.in_flight.head(); message != nullptr;
        message = next) {
     next = message->next;
-    if (message->ahead) continue;
+    if (message->urgent) continue;
     if (message->transmit_end <= world_->now()) {
-      last_arrival = std::max(last_arrival, message->arrives);
+      last_arrival = std::max(last_arrival, message->arrives_at);
       continue;
     }
     if (count++ == 0) link.last_arrival = last_arrival;
     // Compute how many bytes of the message were not sent yet at the old rate.
-    const Nanos begins = std::max(old_free, message->departs);
+    const Nanos begins = std::max(old_free, message->departs_at);
     std::uint64_t left = message->bytes.size();
     if (old_rate != 0) {
       const auto time =
           static_cast<std::uint64_t>(message->transmit_end - begins);
       left = std::min(left, MulDiv(time, old_rate, kNanosPerSecond));
     }
-    const Nanos flight = message->arrives - message->transmit_end;
+    const Nanos flight = message->arrives_at - message->transmit_end;
     old_free = message->transmit_end;
-    free = std::max(free, message->departs);
+    free = std::max(free, message->departs_at);
     if (rate != 0) {
       free += static_cast<Nanos>(MulDiv(left, kNanosPerSecond, rate));
     }
     message->transmit_end = free;
-    message->arrives = free + flight;
+    message->arrives_at = free + flight;
     world_->Cancel(message->event);
     ScheduleArrival(message);
   }
@@ -344,14 +346,14 @@ void SimNetwork::CountBlockedByCut(const Link& link) {
   }
 }
 
-void SimNetwork::Release(std::uint32_t index) {
+void SimNetwork::ReleaseHeldMessages(std::uint32_t index) {
   Link& link = links_[index];
   while (Message* const message = link.held.head()) {
     link.held.Remove(message);
-    message->departs = world_->now();
-    message->arrives += world_->now();
+    message->departs_at = world_->now();
+    message->arrives_at += world_->now();
     if (link.cuts == 0 && RateOf(link).second != kNoIndex) {
-      message->arrives +=
+      message->arrives_at +=
           QueueForBandwidth(link, world_->now(), message->bytes.size());
       message->transmit_end = link.transmit_free_at;
     }
@@ -367,13 +369,13 @@ void SimNetwork::Release(std::uint32_t index) {
 inline void SimNetwork::Deliver(Message* message) {
   Link& link = links_[message->link];
   const Party& receiver = parties_[link.to_party];
-  if (Traced(link.to_party)) TraceReceive(link, *message);
+  if (IsTraced(link.to_party)) TraceReceive(link, *message);
   for (MessageWatcher* watcher : watchers_) watcher->OnArrived(message->id);
   ++stats_.delivered;
   link.in_flight.Remove(message);
   // Free the message last: the receiver reads its bytes in place, and may send.
   if (env::MessageReceiver* target = receiver.bus->receiver_) {
-    receiver.bus->arrived_ = message->arrives;
+    receiver.bus->arrival_time_ = message->arrives_at;
     target->OnMessage(link.from, message->bytes);
   }
   pool_.Free(message);
@@ -428,28 +430,29 @@ void SimNetwork::SendReset(std::uint32_t server, std::uint32_t client) {
   const std::uint32_t index = LinkIndex(server, client);
   Link& link = links_[index];
   const SimBus* const bus = parties_[client].bus;
-  if (bus == nullptr || link.reset != EventId{}) return;
-  const std::uint64_t ordinal = link.sent++;
+  if (bus == nullptr || link.reset_event != EventId{}) return;
+  const std::uint64_t ordinal = link.next_ordinal++;
   if (link.cuts > 0 || link.holds > 0 || DrawLoss(link, ordinal)) return;
   const Nanos now = world_->now();
   const Nanos arrives = now + TravelTime(link, ordinal, now, 0, /*ahead=*/true);
-  link.reset = world_->Schedule({.at = std::max(arrives, link.last_arrival),
-                                 .kind = EventKind::kDelivery,
-                                 .node = link.to,
-                                 .incarnation = bus->incarnation_,
-                                 .op = 0,  // no message has this id
-                                 .fn = &SimNetwork::OnReset,
-                                 .object = this,
-                                 .arg = index});
+  link.reset_event =
+      world_->Schedule({.at = std::max(arrives, link.last_arrival),
+                        .kind = EventKind::kDelivery,
+                        .node = link.to,
+                        .incarnation = bus->incarnation_,
+                        .op = 0,  // no message has this id
+                        .fn = &SimNetwork::OnReset,
+                        .object = this,
+                        .arg = index});
 }
 
 void SimNetwork::OnReset(void* object, std::uint64_t index) {
   auto* const network = static_cast<SimNetwork*>(object);
   Link& link = network->links_[index];
-  link.reset = {};
+  link.reset_event = {};
   const Party& client = network->parties_[link.to_party];
   if (link.cuts > 0 || client.bus->receiver_ == nullptr) return;
-  if (network->Traced(link.to_party)) {
+  if (network->IsTraced(link.to_party)) {
     client.trace->Log(env::Component::kNetwork, "conn.reset",
                       absl::StrCat("from ", NodeName(link.from)));
   }
@@ -457,7 +460,7 @@ void SimNetwork::OnReset(void* object, std::uint64_t index) {
 }
 
 // Messages on the wire still arrive; those that had not left are lost.
-void SimNetwork::SenderDied(std::uint32_t index) {
+void SimNetwork::OnSenderDied(std::uint32_t index) {
   Link& link = links_[index];
   link.last_arrival = link.transmit_free_at = 0;
   Message* message = link.in_flight.head();
@@ -466,19 +469,19 @@ void SimNetwork::SenderDied(std::uint32_t index) {
     if (message->transmit_end > world_->now()) {
       DropMessage(message, "sender died");
     } else {
-      link.last_arrival = std::max(link.last_arrival, message->arrives);
+      link.last_arrival = std::max(link.last_arrival, message->arrives_at);
     }
     message = next;
   }
 }
 
-void SimNetwork::ReceiverDied(std::uint32_t index) {
+void SimNetwork::OnReceiverDied(std::uint32_t index) {
   Link& link = links_[index];
-  world_->Cancel(std::exchange(link.reset, {}));
+  world_->Cancel(std::exchange(link.reset_event, {}));
   Message* message = link.in_flight.head();
   while (message != nullptr) {
     Message* const next = message->next;
-    if (fifo_ || message->arrives <= world_->now()) {
+    if (fifo_ || message->arrives_at <= world_->now()) {
       DropMessage(message, "receiver died");
     } else {
       // A datagram that is still in flight may reach the next incarnation.
@@ -508,7 +511,7 @@ void SimNetwork::TraceReceive(const Link& link, const Message& message) {
 void SimNetwork::CountLost(const Link& link, std::uint64_t id, Slice why) {
   ++stats_.lost;
   for (MessageWatcher* watcher : watchers_) watcher->OnLost(id);
-  if (!Traced(link.to_party)) return;
+  if (!IsTraced(link.to_party)) return;
   parties_[link.to_party].trace->Log(
       env::Component::kNetwork, "msg.lost",
       absl::StrCat("m#", id, " from ", NodeName(link.from), ": ", why));

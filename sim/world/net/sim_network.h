@@ -125,7 +125,7 @@ class SimNetwork {
   std::uint64_t in_flight() const { return pool_.live(); }
   // Messages that have arrived at `party` but wait because it is paused or
   // busy.
-  std::uint64_t WaitingFor(NodeId party) const;
+  std::uint64_t CountWaitingMessages(NodeId party) const;
   // The time that each party's port, and then each link, has spent sending.
   std::vector<Nanos> SendingTimes() const;
   bool Connected(NodeId from, NodeId to) const;  // no cut in force
@@ -135,7 +135,7 @@ class SimNetwork {
 
   // The kinds of random draws for a message. Each kind has its own seed (its
   // "key", see DrawKey), so skipping one draw does not change the other draws.
-  enum class Draw : std::uint64_t {
+  enum class DrawKind : std::uint64_t {
     kLatency,
     kLoss,
     kDuplicate,
@@ -149,16 +149,16 @@ class SimNetwork {
     NodeId to;
     std::uint32_t from_party = 0;
     std::uint32_t to_party = 0;
-    std::uint64_t key = 0;          // key of its random draws
+    std::uint64_t random_key = 0;   // key of its random draws
     std::uint64_t latency_key = 0;  // key of its latency draws
     LinkModel model{};
-    std::uint64_t sent = 0;      // ordinal of the next message
-    Nanos transmit_free_at = 0;  // when its bandwidth is free again
-    Nanos sending = 0;           // total transmission time
-    Nanos last_arrival = 0;      // fifo: no message arrives earlier
-    std::uint32_t cuts = 0;      // number of active cut faults
+    std::uint64_t next_ordinal = 0;  // ordinal of the next message
+    Nanos transmit_free_at = 0;      // when its bandwidth is free again
+    Nanos sending_time = 0;          // total transmission time
+    Nanos last_arrival = 0;          // fifo: no message arrives earlier
+    std::uint32_t cuts = 0;          // number of active cut faults
     std::uint32_t holds = 0;
-    EventId reset;  // a reset on its way; 0: none
+    EventId reset_event;  // a reset on its way; 0: none
     MessageList in_flight;
     MessageList held;
     // Indexes into faults_, in the order they were added. Usually empty.
@@ -170,7 +170,7 @@ class SimNetwork {
     SimBus* bus = nullptr;  // null while down
     env::Trace* trace = nullptr;
     Nanos port_free_at = 0;  // when its port has sent all queued messages
-    Nanos sending = 0;       // total transmission time of its port
+    Nanos sending_time = 0;  // total transmission time of its port
     bool refuses_connections = false;  // see RefuseConnections
   };
 
@@ -194,17 +194,17 @@ class SimNetwork {
   std::uint32_t PartyIndex(NodeId id) const;
   std::uint32_t LinkIndex(std::uint32_t from, std::uint32_t to) const;
   std::uint32_t FindLink(NodeId from, NodeId to) const;
-  static std::uint64_t DrawKey(const Link& link, Draw draw) {
-    return Mix64(link.key + static_cast<std::uint64_t>(draw));
+  static std::uint64_t DrawKey(const Link& link, DrawKind draw) {
+    return Mix64(link.random_key + static_cast<std::uint64_t>(draw));
   }
   static RandomDraw DrawFor(const Link& link, std::uint64_t ordinal,
-                            Draw draw) {
+                            DrawKind draw) {
     return {DrawKey(link, draw), ordinal};
   }
 
   // Returns the time at which a message has left the sender's network port,
   // which all links of the sender share. `ready`: when the message is ready.
-  Nanos LeavePort(const Link& link, Nanos ready, std::size_t bytes) {
+  Nanos QueueAtSenderPort(const Link& link, Nanos ready, std::size_t bytes) {
     if (port_bytes_per_second_ == 0 || link.from_party == link.to_party ||
         link.from_party >= server_count_) {
       return ready;
@@ -212,7 +212,7 @@ class SimNetwork {
     Party& sender = parties_[link.from_party];
     const auto transmission = static_cast<Nanos>(
         MulDiv(bytes, std::uint64_t{kSecond}, port_bytes_per_second_));
-    sender.sending += transmission;
+    sender.sending_time += transmission;
     sender.port_free_at = std::max(sender.port_free_at, ready) + transmission;
     return sender.port_free_at;
   }
@@ -224,7 +224,7 @@ class SimNetwork {
     if (rate == 0) return 0;
     const auto transmission =
         static_cast<Nanos>(MulDiv(bytes, std::uint64_t{kSecond}, rate));
-    link.sending += transmission;
+    link.sending_time += transmission;
     link.transmit_free_at =
         std::max(departs, link.transmit_free_at) + transmission;
     return link.transmit_free_at - departs;
@@ -241,13 +241,13 @@ class SimNetwork {
   Nanos DrawReorderDelay(Link& link, std::uint64_t ordinal);
   bool DrawLoss(Link& link, std::uint64_t ordinal) {
     return NeedsDraw(link, link.model.loss_ppm) &&
-           ChanceWithFaults(link, Draw::kLoss, ordinal, link.model.loss_ppm,
+           ChanceWithFaults(link, DrawKind::kLoss, ordinal, link.model.loss_ppm,
                             &LinkDegradation::loss_ppm, &LinkFaultEffect::lost);
   }
   bool DrawDuplicate(Link& link, std::uint64_t ordinal) {
     return NeedsDraw(link, link.model.duplicate_ppm) &&
            ChanceWithFaults(
-               link, Draw::kDuplicate, ordinal, link.model.duplicate_ppm,
+               link, DrawKind::kDuplicate, ordinal, link.model.duplicate_ppm,
                &LinkDegradation::duplicate_ppm, &LinkFaultEffect::duplicated);
   }
   // True if a draw is needed. A message from a node to itself has no faults.
@@ -256,7 +256,7 @@ class SimNetwork {
            link.from_party != link.to_party;
   }
   void MaybeCorrupt(Link& link, std::uint64_t ordinal, std::string* bytes);
-  bool ChanceWithFaults(Link& link, Draw draw, std::uint64_t ordinal,
+  bool ChanceWithFaults(Link& link, DrawKind draw, std::uint64_t ordinal,
                         std::uint32_t base_ppm,
                         std::uint32_t LinkDegradation::* added,
                         std::uint64_t LinkFaultEffect::* count);
@@ -266,7 +266,7 @@ class SimNetwork {
   void SendDuplicate(Link& link, const Message& original, std::uint64_t ordinal,
                      Nanos departs);
   void Hold(Message* message);
-  void Release(std::uint32_t link);
+  void ReleaseHeldMessages(std::uint32_t link);
   void ScheduleArrival(Message* message);
   static void OnArrival(void* message, std::uint64_t);
   static void OnGateDropped(void* message, std::uint64_t);
@@ -277,15 +277,15 @@ class SimNetwork {
   void CountLost(const Link& link, std::uint64_t id, Slice why);
   // Counts a message that an active cut has stopped.
   void CountBlockedByCut(const Link& link);
-  void Reset(std::uint32_t link, LinkFaultEffect* effect);
+  void ResetConnection(std::uint32_t link, LinkFaultEffect* effect);
   void SendReset(std::uint32_t server, std::uint32_t client);
   static void OnReset(void* network, std::uint64_t link);
-  void ReceiverDied(std::uint32_t link);
-  void SenderDied(std::uint32_t link);
+  void OnReceiverDied(std::uint32_t link);
+  void OnSenderDied(std::uint32_t link);
 
-  bool Traced(std::uint32_t party) const {
+  bool IsTraced(std::uint32_t party) const {
     env::Trace* const trace = parties_[party].trace;
-    return trace != nullptr && trace->on(env::Component::kNetwork);
+    return trace != nullptr && trace->enabled(env::Component::kNetwork);
   }
   // REQUIRES: Traced.
   void TraceSend(const Link& link, std::uint64_t id, std::size_t bytes);

@@ -176,7 +176,7 @@ class Bench {
   Store& store_;
   const std::uint64_t n_;
   const std::string directory_;
-  RandomStream random_{1, Purpose("bench.stores")};
+  RandomStream random_{1, PurposeId("bench.stores")};
   std::string noise_;
   std::uint64_t written_ = 0;
 };
@@ -220,8 +220,8 @@ int MeasureRecoveries(const std::string& engine) {
     sim::SimulatedEngine life(options, cycle == 0 ? nullptr : &image);
     const auto body = [&](storage::StorageEngine& e) {
       const auto report = e.Open();
-      WR_CHECK(report.ok() && report->recovered.value() >= sequence);
-      sequence = report->recovered.value();
+      WR_CHECK(report.ok() && report->recovered_sequence.value() >= sequence);
+      sequence = report->recovered_sequence.value();
       const auto it = e.NewIterator();
       std::uint64_t keys = 0;
       for (it->SeekToFirst(); it->Valid(); it->Next()) ++keys;

@@ -76,7 +76,7 @@ TEST(Coding, RoundTripsEveryField) {
   EXPECT_EQ(r.SignedVarint(), -5);
   EXPECT_TRUE(r.Bool());
   EXPECT_EQ(r.Bytes(), "hello");
-  EXPECT_EQ(r.As<Term>(), Term{9});
+  EXPECT_EQ(r.ReadId<Term>(), Term{9});
   EXPECT_TRUE(r.done());
 }
 
@@ -154,7 +154,7 @@ TEST(Coding, IdThatOverflowsItsTypeIsMalformed) {
   std::string bytes;
   Writer(&bytes).Varint(std::uint64_t{1} << 40);
   Reader r(bytes);
-  r.As<NodeId>();
+  r.ReadId<NodeId>();
   EXPECT_FALSE(r.ok());
 }
 
@@ -226,14 +226,14 @@ TEST(Crc32c, MatchesTheStandardCheckValue) {
 }
 
 TEST(Random, ValuesDependOnlyOnSeedPurposeAndIndex) {
-  const Random a(7, Purpose("net.latency"), 3);
+  const Random a(7, PurposeId("net.latency"), 3);
   EXPECT_EQ(a.At(5).Next(), a.At(5).Next());
   EXPECT_NE(a.At(5).Next(), a.At(6).Next());
-  EXPECT_NE(a.At(5).Next(), Random(7, Purpose("net.loss"), 3).At(5).Next());
+  EXPECT_NE(a.At(5).Next(), Random(7, PurposeId("net.loss"), 3).At(5).Next());
 }
 
 TEST(Random, BetweenIncludesBothBounds) {
-  RandomStream s(1, Purpose("test"));
+  RandomStream s(1, PurposeId("test"));
   bool low = false, high = false;
   for (int i = 0; i < 1000; ++i) {
     const std::int64_t v = s.Between(-2, 2);
@@ -246,7 +246,7 @@ TEST(Random, BetweenIncludesBothBounds) {
 }
 
 TEST(Random, ExponentialHasTheRequestedMeanAndMonotonicQuantiles) {
-  RandomStream s(2, Purpose("test"));
+  RandomStream s(2, PurposeId("test"));
   std::int64_t sum = 0;
   for (int i = 0; i < 100'000; ++i) sum += s.Exponential(1'000'000);
   EXPECT_NEAR(static_cast<double>(sum) / 1e5, 1e6, 1.5e4);

@@ -31,14 +31,14 @@ class ClientTest : public ::testing::Test,
     node_.env()->self = NodeId{10001};
     options_.cluster = 5;
     options_.nodes = {NodeId{1}, NodeId{2}, NodeId{3}};
-    options_.home = NodeId{2};
+    options_.home_node = NodeId{2};
   }
 
   // Starts the client and opens its session.
   void Start() {
     client_ = std::make_unique<Client>(options_, node_.env(), this);
     client_->Start();
-    if (options_.sessions) Answer(Take());
+    if (options_.uses_sessions) Answer(Take());
   }
   // env::MessageBus.
   std::string AcquireBuffer() override { return {}; }
@@ -72,9 +72,9 @@ class ClientTest : public ::testing::Test,
     reply.seq = sent.request.command.seq;
     reply.attempt = sent.request.attempt;
     reply.outcome = outcome;
-    reply.boot = boot;
+    reply.boot_id = boot;
     reply.value = std::exchange(next_value_, {});
-    reply.hint = hint;
+    reply.leader_hint = hint;
     reply.tag = sent.request.command.op;
     reply.token.index = token;
     std::string body;
@@ -86,7 +86,7 @@ class ClientTest : public ::testing::Test,
   }
   // Refuses a write that does not name this boot of the node.
   void TellBoot(const Sent& sent, std::uint32_t boot) {
-    Answer(sent, wire::Outcome::kOtherBoot, kNoNode, {}, boot);
+    Answer(sent, wire::Outcome::kWrongBootId, kNoNode, {}, boot);
   }
   void Submit(std::uint64_t op, wire::OpKind kind = wire::OpKind::kPut) {
     client_->Submit({.op = OpId{op},

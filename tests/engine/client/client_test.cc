@@ -35,7 +35,7 @@ TEST_F(ClientTest, AlreadyExpiredOperationFailsAsynchronously) {
   client_->Start();
   Wait(options_.deadline + kSecond);
   Operation late;
-  late.called = 1;
+  late.submitted_at = 1;
   client_->Submit(late);
   EXPECT_TRUE(done_.empty());
   Wait(kMillisecond);
@@ -375,7 +375,7 @@ TEST_F(ClientTest, TimedOutWriteHasAnUnknownOutcome) {
   Wait(options_.deadline);
   ASSERT_EQ(done_.size(), 1u);
   EXPECT_EQ(done_[0].op_outcome, OpOutcome::kUnknown);
-  EXPECT_EQ(done_[0].returned - done_[0].called, options_.deadline);
+  EXPECT_EQ(done_[0].completed_at - done_[0].submitted_at, options_.deadline);
   EXPECT_EQ(done_[0].node, kNoNode);
 }
 
@@ -388,7 +388,7 @@ TEST_F(ClientTest, TimedOutReadFails) {
 }
 
 TEST_F(ClientTest, RejectedWriteHasUnknownOutcomeIfLinksDuplicateMessages) {
-  options_.links_duplicate = true;
+  options_.network_may_duplicate = true;
   options_.max_attempts = 1;
   Start();
   Submit(7);
@@ -398,7 +398,7 @@ TEST_F(ClientTest, RejectedWriteHasUnknownOutcomeIfLinksDuplicateMessages) {
 }
 
 TEST_F(ClientTest, WithoutSessionsAnUnansweredWriteIsNotResent) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   options_.leaderless = true;
   Start();
   Submit(7);
@@ -410,18 +410,19 @@ TEST_F(ClientTest, WithoutSessionsAnUnansweredWriteIsNotResent) {
 }
 
 TEST_F(ClientTest, WithoutSessionsAWriteWaitsForThreeTimeouts) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   options_.leaderless = true;
   Start();
   Submit(7);
   Wait(options_.deadline);
   ASSERT_EQ(done_.size(), 1u);
   EXPECT_EQ(done_[0].op_outcome, OpOutcome::kUnknown);
-  EXPECT_EQ(done_[0].returned - done_[0].called, 3 * options_.attempt_timeout);
+  EXPECT_EQ(done_[0].completed_at - done_[0].submitted_at,
+            3 * options_.attempt_timeout);
 }
 
 TEST_F(ClientTest, WithoutSessionsAWriteWithUnknownOutcomeIsNotRetried) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   options_.leaderless = true;
   Start();
   Submit(7);
@@ -431,7 +432,7 @@ TEST_F(ClientTest, WithoutSessionsAWriteWithUnknownOutcomeIsNotRetried) {
 }
 
 TEST_F(ClientTest, WithoutSessionsARejectedWriteIsRetried) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   options_.leaderless = true;
   Start();
   Submit(7);
@@ -441,30 +442,30 @@ TEST_F(ClientTest, WithoutSessionsARejectedWriteIsRetried) {
 }
 
 TEST_F(ClientTest, WithoutSessionsAWriteCarriesTheNodeIncarnation) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   options_.leaderless = true;
   options_.max_attempts = 1;  // the first contact does not count
   Start();
   Submit(7);
   const Sent first = Take();
-  EXPECT_EQ(first.request.boot, 0u);
+  EXPECT_EQ(first.request.boot_id, 0u);
   TellBoot(first, 41);
   const Sent again = Take();
   EXPECT_EQ(again.to, first.to);
-  EXPECT_EQ(again.request.boot, 41u);
+  EXPECT_EQ(again.request.boot_id, 41u);
   EXPECT_EQ(again.request.command.seq, first.request.command.seq);
   Answer(again);
   EXPECT_EQ(done_[0].op_outcome, OpOutcome::kOk);
   Submit(8);
   const Sent next = Take();
-  EXPECT_EQ(next.request.boot, 41u);
+  EXPECT_EQ(next.request.boot_id, 41u);
   Answer(next);
   Submit(9, OpKind::kGet);
-  EXPECT_EQ(Take().request.boot, 0u);
+  EXPECT_EQ(Take().request.boot_id, 0u);
 }
 
 TEST_F(ClientTest, WriteOutcomeIsUnknownIfTheNodeRestartedMeanwhile) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   options_.leaderless = true;
   Start();
   Submit(7);
@@ -475,11 +476,11 @@ TEST_F(ClientTest, WriteOutcomeIsUnknownIfTheNodeRestartedMeanwhile) {
   EXPECT_EQ(done_[0].op_outcome, OpOutcome::kUnknown);
   Submit(8);
   const Sent silent = Take();
-  EXPECT_EQ(silent.request.boot, 42u);
+  EXPECT_EQ(silent.request.boot_id, 42u);
   Wait(2 * options_.attempt_timeout);  // it may be restarting
   Answer(silent);
   Submit(9);
-  EXPECT_EQ(Take().request.boot, 0u);
+  EXPECT_EQ(Take().request.boot_id, 0u);
 }
 
 TEST_F(ClientTest, WriteIsRetriedInANewSessionAfterSessionLoss) {
@@ -523,7 +524,7 @@ TEST_F(ClientTest, AWriteThatWaitsForANewSessionKeepsItsDeadline) {
   ASSERT_EQ(done_.size(), 1u);
   EXPECT_EQ(done_[0].op_outcome, OpOutcome::kFailed);
   EXPECT_EQ(done_[0].reason, Outcome::kSessionUnknown);
-  EXPECT_EQ(done_[0].returned - done_[0].called, options_.deadline);
+  EXPECT_EQ(done_[0].completed_at - done_[0].submitted_at, options_.deadline);
 }
 
 TEST_F(ClientTest, SessionLossAfterATimeoutMakesTheOutcomeUnknown) {
@@ -544,10 +545,11 @@ TEST_F(ClientTest, AcknowledgesOnlyAContiguousPrefixOfResponses) {
   Answer(two);
   Submit(3);
   const Sent three = Take();
-  EXPECT_EQ(three.request.command.acknowledged, one.request.command.seq.prev());
+  EXPECT_EQ(three.request.command.acknowledged_seq,
+            one.request.command.seq.prev());
   Answer(one);
   Submit(4);
-  EXPECT_EQ(Take().request.command.acknowledged, two.request.command.seq);
+  EXPECT_EQ(Take().request.command.acknowledged_seq, two.request.command.seq);
 }
 
 TEST_F(ClientTest, RequestsCarryTheHighestSessionTokenSeen) {
@@ -608,7 +610,7 @@ TEST_F(ClientTest, OperationsBeyondTheInFlightLimitAreQueued) {
 }
 
 TEST_F(ClientTest, LocalReadsCanBeRoutedToTheHomeNode) {
-  options_.read_routing = ReadRouting::kHome;
+  options_.read_routing = ReadRouting::kHomeNode;
   Start();
   client_->Submit({.op = OpId{1},
                    .kind = OpKind::kGet,
@@ -621,7 +623,7 @@ TEST_F(ClientTest, LocalReadsCanBeRoutedToTheHomeNode) {
 }
 
 TEST_F(ClientTest, LocalReadsAvoidAnUnresponsiveHomeNodeUntilItResponds) {
-  options_.read_routing = ReadRouting::kHome;
+  options_.read_routing = ReadRouting::kHomeNode;
   Start();
   const auto read = [this](std::uint64_t op) {
     Operation get;
@@ -644,7 +646,7 @@ TEST_F(ClientTest, LocalReadsAvoidAnUnresponsiveHomeNodeUntilItResponds) {
 }
 
 TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
-  options_.read_routing = ReadRouting::kHome;
+  options_.read_routing = ReadRouting::kHomeNode;
   options_.max_attempts = 1;
   Start();
   const auto read = [this](std::uint64_t op) {
@@ -659,7 +661,7 @@ TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
   const Sent second = read(2);
   EXPECT_EQ(second.to, NodeId{3});
   Answer(second);
-  node_.Run([&] { node_.env()->fibers->Sleep(options_.avoid_min); });
+  node_.Run([&] { node_.env()->fibers->Sleep(options_.node_backoff_min); });
   const Sent third = read(3);
   EXPECT_EQ(third.to, NodeId{2});
   Answer(third, Outcome::kUnavailable);  // it has halted
@@ -667,7 +669,7 @@ TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
 }
 
 TEST_F(ClientTest, LocalReadsNeedNoSession) {
-  options_.read_routing = ReadRouting::kHome;
+  options_.read_routing = ReadRouting::kHomeNode;
   options_.reads_before_session = true;
   client_ = std::make_unique<Client>(options_, node_.env(), this);
   const auto read = [this](std::uint64_t op) {
@@ -698,7 +700,7 @@ TEST_F(ClientTest, LocalReadsNeedNoSession) {
 class LeaderlessClientTest : public ClientTest {
  protected:
   LeaderlessClientTest() {
-    options_.sessions = false;
+    options_.uses_sessions = false;
     options_.leaderless = true;
     // Time passes only while an event is pending.
     env::Env* const env = node_.env();
@@ -742,17 +744,17 @@ TEST_F(LeaderlessClientTest, SwitchesCoordinatorIfTheHomeNodeRejects) {
 TEST_F(LeaderlessClientTest, FailedHomeNodeIsRetriedWithBackoff) {
   // A put that waited in vain would keep home avoided for longer.
   Answer(HomeIsSilent(), Outcome::kUnknown);
-  Wait(options_.avoid_min);
+  Wait(options_.node_backoff_min);
   Answer(HomeIsSilent(), Outcome::kUnknown);
-  Wait(options_.avoid_min);
+  Wait(options_.node_backoff_min);
   EXPECT_EQ(Coordinator(), NodeId{3});
-  Wait(options_.avoid_min);
+  Wait(options_.node_backoff_min);
   EXPECT_EQ(Coordinator(), NodeId{2});
 }
 
 TEST_F(LeaderlessClientTest, TimedOutWriteExtendsTheHomeNodeBackoff) {
   HomeIsSilent();
-  Wait(options_.attempt_timeout + options_.avoid_min);
+  Wait(options_.attempt_timeout + options_.node_backoff_min);
   ASSERT_EQ(done_.size(), 1u);
   EXPECT_EQ(Coordinator(), NodeId{3});
 }
@@ -796,11 +798,11 @@ TEST_F(ClientTest, MultiKeySessionReadBecomesStrongAfterAShardMovesBack) {
   table.Split("m");
   table.Assign("m", GroupId{3}, ShardEpoch{2});
   table.Assign("m", GroupId{2}, ShardEpoch{3});
-  options_.sessions = false;
+  options_.uses_sessions = false;
   MultiGroupClient client(
       {.client = options_,
        .groups = {{GroupId{2}, options_.nodes}, {GroupId{3}, options_.nodes}},
-       .directory = options_.nodes,
+       .directory_nodes = options_.nodes,
        .initial_shards = table,
        .next_op = nullptr},
       OpId{1000}, node_.env(), this);
@@ -829,7 +831,8 @@ TEST_F(ClientTest, ShardTableIsKeptAfterADirectoryRestoreUntilDropped) {
   ASSERT_TRUE(moved.Add({shard::Command::Kind::kMove, "k", GroupId{3}}).ok());
   moved.Publish(moved.tasks().front().epoch);
   txn::MultiReadResult rows;
-  for (const txn::Op& op : moved.ChangeFrom(shard::Directory(), OpId{7}).ops) {
+  for (const txn::Op& op :
+       moved.DiffBatchFrom(shard::Directory(), OpId{7}).ops) {
     rows.items.push_back({op.key, true, op.op, op.value});
   }
   directory.Refresh(0, [](const absl::Status&) {});
@@ -842,7 +845,7 @@ TEST_F(ClientTest, ShardTableIsKeptAfterADirectoryRestoreUntilDropped) {
   for (int i = 0; i < 2; ++i) {
     directory.Refresh(0, [](const absl::Status&) {});
     answer(head);
-    EXPECT_EQ(directory.known().table(), shard::Table());
+    EXPECT_EQ(directory.cached_directory().table(), shard::Table());
     EXPECT_EQ(directory.table(), moved.table());
   }
   directory.DropNewerTable();

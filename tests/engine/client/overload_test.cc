@@ -38,7 +38,7 @@ TEST_F(OverloadTest, EachAttemptCarriesItsRemainingTimeout) {
 }
 
 TEST_F(OverloadTest, NonRetriableWriteCarriesTheFullTimeout) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   Start();
   Submit(1);
   EXPECT_EQ(Take().timeout, 3 * options_.attempt_timeout);
@@ -177,7 +177,7 @@ TEST_F(ClientTest, LockRequestGivesUpAfterHalfItsDeadline) {
   Start();
   Operation lock;
   lock.kind = wire::OpKind::kRead;
-  lock.queues = true;
+  lock.may_wait_for_locks = true;
   client_->Submit(lock);
   const Nanos wait = options_.attempt_timeout / 4;
   while (done_.empty()) {
@@ -187,8 +187,9 @@ TEST_F(ClientTest, LockRequestGivesUpAfterHalfItsDeadline) {
     Wait(kMillisecond);
   }
   EXPECT_EQ(done_[0].reason, Outcome::kLocked);
-  EXPECT_GE(done_[0].returned - done_[0].called, options_.deadline / 2);
-  EXPECT_LE(done_[0].returned - done_[0].called,
+  EXPECT_GE(done_[0].completed_at - done_[0].submitted_at,
+            options_.deadline / 2);
+  EXPECT_LE(done_[0].completed_at - done_[0].submitted_at,
             options_.deadline / 2 + 2 * wait);
 }
 
@@ -232,7 +233,7 @@ TEST_F(ClientTest, WithoutRetriesOnlyTheFirstDisconnectEndsAWriteEarly) {
 }
 
 TEST_F(ClientTest, WithoutSessionsAWriteIsNotResentAfterADisconnect) {
-  options_.sessions = false;
+  options_.uses_sessions = false;
   Start();
   Submit(1);
   receiver_->OnDisconnected(Take().to);

@@ -56,7 +56,7 @@ class Groups final : public GroupAccess {
 
   const shard::Table& Table() override { return table; }
   void SubmitTo(GroupId group, Operation operation) override {
-    operation.to_group = true;
+    operation.addressed_to_group = true;
     asked.push_back({group, std::move(operation)});
   }
   Asked Take() {
@@ -133,7 +133,7 @@ class UpdatesTest : public ::testing::Test {
     updates_ = std::make_unique<UpdateRunner>(
         UpdateOptions{.txn = {.write_level = {},
                               .vote_level = {},
-                              .first_txn = first_txn_},
+                              .txn_id_base = first_txn_},
                       .isolation = isolation,
                       .read_level = {}},
         node_.env(), &groups_);
@@ -170,7 +170,7 @@ class UpdatesTest : public ::testing::Test {
         [this](UpdateResult result) { updated_.push_back(std::move(result)); });
   }
   void ExpectNothingLeft() {
-    EXPECT_EQ(updates_->transactions().open(), 0u);
+    EXPECT_EQ(updates_->transactions().open_transactions(), 0u);
     for (const auto& [id, group] : groups_.at) {
       EXPECT_TRUE(group.participant.locks().empty());
       EXPECT_TRUE(group.participant.empty());
@@ -245,8 +245,8 @@ TEST_F(UpdatesTest, SnapshotQueryTimesOutWhileWaitingForLocks) {
                [&status](const absl::StatusOr<query::QueryResult>& answer,
                          wire::ReadLevel) { status = answer.status(); });
   const Groups::Asked probe = groups_.Take();
-  EXPECT_TRUE(probe.operation.queues);
-  EXPECT_EQ(probe.operation.called, node_.env()->clock->Monotonic());
+  EXPECT_TRUE(probe.operation.may_wait_for_locks);
+  EXPECT_EQ(probe.operation.submitted_at, node_.env()->clock->Monotonic());
   Completion refused = Groups::Refused(probe, Outcome::kLocked);
   runner.OnCompleted(refused);
   EXPECT_TRUE(absl::IsDeadlineExceeded(status)) << status;
@@ -283,7 +283,7 @@ TEST_F(UpdatesTest, ResultsComeInTheOrderOfTheBatch) {
            .ops = {{.key = "z"}, {.key = "a"}, Put("y", "1"), {.key = "y"}}});
   Work();
   ASSERT_EQ(done_.size(), 1u);
-  EXPECT_EQ(done_[0].groups, 2u);
+  EXPECT_EQ(done_[0].group_count, 2u);
   const auto& results = done_[0].batch.results;
   ASSERT_EQ(results.size(), 4u);
   EXPECT_EQ(results[0].value, "high");
@@ -299,7 +299,7 @@ TEST_F(UpdatesTest, FailedPreconditionAbortsTheTransactionInAllGroups) {
   Work();
   ASSERT_EQ(done_.size(), 1u);
   EXPECT_EQ(done_[0].op_outcome, OpOutcome::kOk);
-  EXPECT_EQ(done_[0].batch.failed, 1u);
+  EXPECT_EQ(done_[0].batch.failed_expect_index, 1u);
   EXPECT_EQ(groups_.Value("b"), "none");
   EXPECT_EQ(groups_.Value("y"), "none");
   ExpectNothingLeft();
@@ -390,8 +390,9 @@ TEST_F(UpdatesTest, LostPrepareResponseMakesTheOutcomeUnknown) {
 
     Restart(Isolation::kSerializable);
     bool ended = false;
-    updates_->transactions().End(lost.operation.op, {kLow, kHigh},
-                                 /*committed=*/false, [&] { ended = true; });
+    updates_->transactions().ResolveOrphan(lost.operation.op, {kLow, kHigh},
+                                           /*committed=*/false,
+                                           [&] { ended = true; });
     Work();
     EXPECT_TRUE(ended);
     EXPECT_EQ(groups_.Value("a"), executed ? "new" : "none");
@@ -414,7 +415,7 @@ TEST_F(UpdatesTest, TheClientReleasesTheLocksAfterLosingItsSession) {
     updates_->HandleCompletion(unknown);
     Work();
     EXPECT_EQ(done_.back().op_outcome, OpOutcome::kUnknown);
-    EXPECT_EQ(updates_->transactions().open(), 0u);
+    EXPECT_EQ(updates_->transactions().open_transactions(), 0u);
     EXPECT_TRUE(groups_.at[kLow].participant.locks().empty());
     EXPECT_EQ(groups_.Value("a"), executed ? "new" : "none");
     EXPECT_EQ(groups_.Value("z"), executed ? "new" : "none");
@@ -494,8 +495,9 @@ TEST_P(IsolationTest, ReadSkewOccursOnlyUnderReadCommitted) {
   Work();
   ASSERT_EQ(updated_.size(), 1u);
   EXPECT_EQ(updated_[0].op_outcome, OpOutcome::kOk);
-  ASSERT_EQ(updated_[0].read.size(), 2u);
-  const bool one_moment = updated_[0].read[0].tag == updated_[0].read[1].tag;
+  ASSERT_EQ(updated_[0].read_versions.size(), 2u);
+  const bool one_moment =
+      updated_[0].read_versions[0].tag == updated_[0].read_versions[1].tag;
   EXPECT_EQ(one_moment, GetParam().isolation != Isolation::kReadCommitted);
 }
 
@@ -504,7 +506,7 @@ TEST_P(IsolationTest, UpdateReportsTheVersionsItOverwrote) {
   Count({"a", "z"}, "z");
   Work();
   ASSERT_EQ(updated_.size(), 1u);
-  EXPECT_EQ(updated_[0].replaced, std::vector<OpId>{OpId{42}});
+  EXPECT_EQ(updated_[0].replaced_tags, std::vector<OpId>{OpId{42}});
   EXPECT_EQ(groups_.Value("z"), "xold");
 }
 

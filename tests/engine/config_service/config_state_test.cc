@@ -75,22 +75,22 @@ TEST(ConfigState, RequiredLogPositionNeverDecreases) {
   const LogPosition high{Term{1}, LogIndex{9}};
   ASSERT_EQ(Execute({Kind::kAppoint, Epoch{1}, kB, {kB, kC}, high}, &view),
             ConfigResult::kInstalled);
-  EXPECT_EQ(view.floor, high);
+  EXPECT_EQ(view.min_primary_log, high);
   ASSERT_EQ(Execute({Kind::kInSync, Epoch{2}, kB, {kB}, {}}, &view),
             ConfigResult::kInstalled);
-  EXPECT_EQ(view.floor, high);
+  EXPECT_EQ(view.min_primary_log, high);
 }
 
 // An operator or the last resort may appoint a member whose log is below the
 // floor. That member must be able to begin its epoch.
 TEST(ConfigState, PrimaryMayBeAppointedBelowTheRequiredLogPosition) {
   ClusterView view = Three();
-  view.floor = view.primary_log = {Term{1}, LogIndex{9}};
+  view.min_primary_log = view.primary_log = {Term{1}, LogIndex{9}};
   const LogPosition low{Term{1}, LogIndex{4}};
   ASSERT_EQ(Execute({Kind::kAppoint, Epoch{1}, kB, {kB}, low}, &view),
             ConfigResult::kInstalled);
   EXPECT_EQ(view.primary_log, low);
-  EXPECT_GT(view.floor, low);
+  EXPECT_GT(view.min_primary_log, low);
 }
 
 TEST(ConfigState, UnknownAndDuplicateMembersAreRefused) {
@@ -129,7 +129,7 @@ TEST(ConfigState, NextEpochExceedsThatOfAManualPromotion) {
   constexpr std::uint64_t kRound = replication::kEpochsPerRound;
   ClusterView view = Three();
   ConfigCommand command{Kind::kAppoint, Epoch{1}, kB, {kB}};
-  command.above = Epoch{kRound + 2};
+  command.epoch_floor = Epoch{kRound + 2};
   ASSERT_EQ(Execute(command, &view), ConfigResult::kInstalled);
   EXPECT_EQ(view.epoch, Epoch{2 * kRound});
 
@@ -140,7 +140,7 @@ TEST(ConfigState, NextEpochExceedsThatOfAManualPromotion) {
   EXPECT_EQ(back, command);
 
   command = {Kind::kAppoint, view.epoch, kB, {kB}};
-  command.above = Epoch{3};  // older than the current epoch
+  command.epoch_floor = Epoch{3};  // older than the current epoch
   ASSERT_EQ(Execute(command, &view), ConfigResult::kInstalled);
   EXPECT_EQ(view.epoch, Epoch{2 * kRound + 1});
 }

@@ -21,16 +21,16 @@ class FailoverTest : public testing::Test {
     options.members = {kA, kB, kC};
     options.first_primary = kA;
     options.failover_after = 300 * kMs;
-    options.all_copies = true;
+    options.requires_all_acks = true;
     return options;
   }
   static ConfigRequest Beat(NodeId from, std::uint64_t durable,
                             bool leads = false) {
     ConfigRequest request;
     request.from = from;
-    request.known = Epoch{1};
-    request.durable = {Term{1}, LogIndex{durable}};
-    request.leads = leads;
+    request.known_epoch = Epoch{1};
+    request.durable_position = {Term{1}, LogIndex{durable}};
+    request.acts_as_primary = leads;
     return request;
   }
   // Sends heartbeats of all members every 50 ms until `until`. Those of the
@@ -47,7 +47,7 @@ class FailoverTest : public testing::Test {
     ConfigRequest request = Beat(kA, 9, true);
     ClusterView next = view_;
     next.in_sync = {kA, kB};
-    request.propose = replication::ConfigPropose{view_.epoch, next};
+    request.proposal = replication::ConfigPropose{view_.epoch, next};
     return request;
   }
 
@@ -75,7 +75,7 @@ TEST_F(FailoverTest, PrimaryAppointmentsStabilizeOnASlowNetwork) {
     const bool begun = now - since >= 400 * kMs;
     for (const NodeId node : {kA, kB, kC}) {
       ConfigRequest beat = Beat(node, 9, begun && node == view_.primary);
-      beat.known = view_.epoch;
+      beat.known_epoch = view_.epoch;
       judge.OnRequest(now, beat, view_);
     }
     const auto command = judge.OnTick(now, view_);
@@ -99,7 +99,7 @@ TEST_F(FailoverTest, NewEpochExceedsThatOfAManualPromotion) {
   judge.OnRequest(500 * kMs, beat, view_);
   const auto command = judge.OnTick(500 * kMs, view_);
   ASSERT_TRUE(command.has_value());
-  EXPECT_EQ(command->above, manual);
+  EXPECT_EQ(command->epoch_floor, manual);
   ASSERT_EQ(Execute(*command, &view_), ConfigResult::kInstalled);
   EXPECT_GT(view_.epoch, manual);
 }
@@ -144,7 +144,7 @@ TEST_F(FailoverTest, NoOtherPrimaryIsAppointedDuringALease) {
   judge.Begin(0, false);
   Hear(judge, 1300 * kMs, 200 * kMs);
   ConfigRequest ask = Beat(kA, 9, true);
-  ask.lease_from = 12345;
+  ask.lease_requested_at = 12345;
   ASSERT_TRUE(judge.GrantLease(200 * kMs, ask, view_));
   EXPECT_FALSE(judge.OnTick(1199 * kMs, view_).has_value());
   EXPECT_TRUE(judge.OnTick(1200 * kMs, view_).has_value());
@@ -165,14 +165,14 @@ TEST_F(FailoverTest, OnlyThePrimaryOfTheCurrentEpochGetsALease) {
   options.lease = 1 * kSecond;
   FailoverController judge(options);
   ConfigRequest ask = Beat(kB, 9, true);
-  ask.lease_from = 1;
+  ask.lease_requested_at = 1;
   EXPECT_FALSE(judge.GrantLease(0, ask, view_));
   ask = Beat(kA, 9, false);  // restarted, so it does not lead
-  ask.lease_from = 1;
+  ask.lease_requested_at = 1;
   EXPECT_FALSE(judge.GrantLease(0, ask, view_));
   ask = Beat(kA, 9, true);
-  ask.lease_from = 1;
-  ask.known = Epoch{7};
+  ask.lease_requested_at = 1;
+  ask.known_epoch = Epoch{7};
   EXPECT_FALSE(judge.GrantLease(0, ask, view_));
 }
 
@@ -184,7 +184,7 @@ TEST_F(FailoverTest, ChainMemberIsNotRemovedUntilItsLeaseExpires) {
   FailoverController judge(options);
   judge.Begin(0, false);
   ConfigRequest ask = Beat(kC, 7);
-  ask.lease_from = 1;
+  ask.lease_requested_at = 1;
   ask.lost_data = true;
   EXPECT_FALSE(judge.GrantLease(100 * kMs, ask, view_));
   ask.lost_data = false;
@@ -204,7 +204,7 @@ TEST_F(FailoverTest, LeasesResumeIfTheRemovalOfAMemberIsAbandoned) {
   FailoverController judge(options);
   judge.Begin(0, false);
   ConfigRequest ask = Beat(kC, 7);
-  ask.lease_from = 1;
+  ask.lease_requested_at = 1;
   ASSERT_TRUE(judge.GrantLease(100 * kMs, ask, view_));
   const ConfigRequest without = WithoutC();
   EXPECT_FALSE(judge.OnRequest(200 * kMs, without, view_).has_value());
@@ -217,7 +217,7 @@ TEST_F(FailoverTest, LeasesResumeIfTheRemovalOfAMemberIsAbandoned) {
 TEST_F(FailoverTest, LossyFailoverIsAllowedOnlyIfWritesAreUnsynced) {
   for (const bool unsynced : {false, true}) {
     ConfigServiceOptions options = Options();
-    options.unsynced = unsynced;
+    options.acks_before_sync = unsynced;
     FailoverController judge(options);
     judge.Begin(0, false);
     Hear(judge, 200 * kMs, 200 * kMs);
@@ -240,9 +240,9 @@ TEST_F(FailoverTest, LossyFailoverIsAllowedOnlyIfWritesAreUnsynced) {
 // entries.
 TEST_F(FailoverTest, LossyFailoverWaitsUntilAllReplicasAreFenced) {
   ConfigServiceOptions options = Options();
-  options.all_copies = false;
-  options.copies = 1;
-  options.unsynced = true;
+  options.requires_all_acks = false;
+  options.required_backup_acks = 1;
+  options.acks_before_sync = true;
   FailoverController judge(options);
   judge.Begin(0, false);
   view_.primary = kNoNode;
@@ -252,7 +252,7 @@ TEST_F(FailoverTest, LossyFailoverWaitsUntilAllReplicasAreFenced) {
          {std::tuple(kA, 9, of_a_and_c), std::tuple(kB, 5, Epoch{2}),
           std::tuple(kC, 7, of_a_and_c)}) {
       ConfigRequest request = Beat(node, static_cast<std::uint64_t>(durable));
-      request.known = request.stored_epoch = stored_epoch;
+      request.known_epoch = request.stored_epoch = stored_epoch;
       judge.OnRequest(at, request, view_);
     }
   };
@@ -266,7 +266,7 @@ TEST_F(FailoverTest, LossyFailoverWaitsUntilAllReplicasAreFenced) {
 
 TEST_F(FailoverTest, ReplicaThatLostDataIsNeverPromotedAsALastResort) {
   ConfigServiceOptions options = Options();
-  options.unsynced = true;
+  options.acks_before_sync = true;
   FailoverController judge(options);
   judge.Begin(0, false);
   Hear(judge, 200 * kMs, 200 * kMs);
@@ -312,8 +312,8 @@ class SemiSyncFailoverTest : public FailoverTest {
  protected:
   SemiSyncFailoverTest() {
     options_ = Options();
-    options_.all_copies = false;
-    options_.copies = 1;
+    options_.requires_all_acks = false;
+    options_.required_backup_acks = 1;
   }
   // A heartbeat of a member that has stored epoch `known` and entries up to
   // `durable`.
@@ -321,9 +321,9 @@ class SemiSyncFailoverTest : public FailoverTest {
                                LogPosition durable) {
     ConfigRequest request;
     request.from = from;
-    request.known = Epoch{known};
+    request.known_epoch = Epoch{known};
     request.stored_epoch = Epoch{known};
-    request.durable = durable;
+    request.durable_position = durable;
     return request;
   }
   static LogPosition At(std::uint64_t term, std::uint64_t index) {
@@ -360,7 +360,7 @@ TEST_F(SemiSyncFailoverTest, IgnoresLogPositionsReportedBeforeFencing) {
   ASSERT_TRUE(command.has_value());
   EXPECT_EQ(command->kind, ConfigCommand::Kind::kAppoint);
   EXPECT_EQ(command->primary, kB);
-  EXPECT_EQ(command->primary_log, At(1, 8));
+  EXPECT_EQ(command->primary_log_end, At(1, 8));
 }
 
 TEST_F(SemiSyncFailoverTest, DoesNotFenceThePrimaryWithoutASafeSuccessor) {
@@ -390,7 +390,7 @@ TEST_F(SemiSyncFailoverTest, PrimaryUnawareOfItsEpochIsStillFenced) {
   Hear(judge, 500 * kMs, 100 * kMs);
   // A leads by now, but its last message was sent before it knew of the epoch.
   ConfigRequest before = Beat(kA, 9);
-  before.known = Epoch{0};
+  before.known_epoch = Epoch{0};
   judge.OnRequest(490 * kMs, before, view_);
   const auto command = judge.OnTick(500 * kMs, view_);
   ASSERT_TRUE(command.has_value());
@@ -435,11 +435,11 @@ TEST(ConfigService, AnOperatorCannotAppointAMemberThatIsNotInSync) {
   options.first_primary = kA;
   ConfigService service(options);
   ConfigService::Output out;
-  ASSERT_TRUE(service.Grant(0, kA, {kA, kB}, &out));
+  ASSERT_TRUE(service.AppointPrimary(0, kA, {kA, kB}, &out));
   EXPECT_EQ(service.view().in_sync, (std::vector<NodeId>{kA, kB}));
-  EXPECT_FALSE(service.Grant(0, kC, {}, &out));
+  EXPECT_FALSE(service.AppointPrimary(0, kC, {}, &out));
   EXPECT_EQ(service.view().primary, kA);
-  EXPECT_TRUE(service.Grant(0, kB, {kB}, &out));
+  EXPECT_TRUE(service.AppointPrimary(0, kB, {kB}, &out));
   EXPECT_EQ(service.view().primary, kB);
   EXPECT_EQ(service.view().epoch, Epoch{3});
 }
@@ -453,13 +453,13 @@ TEST(ConfigService, ManualPromotionWaitsForTheLeaseToExpire) {
   ConfigService::Output out;
   ConfigRequest ask;
   ask.from = kA;
-  ask.known = Epoch{1};
-  ask.leads = true;
-  ask.lease_from = 77;
+  ask.known_epoch = Epoch{1};
+  ask.acts_as_primary = true;
+  ask.lease_requested_at = 77;
   service.OnRequest(0, Incarnation{3}, ask, &out);
   ASSERT_EQ(out.size(), 1u);
   EXPECT_EQ(out[0].second.lease, (LeaseGrant{Incarnation{3}, 77, kSecond}));
-  ASSERT_TRUE(service.Grant(100 * kMs, kB, {kB}, &out));
+  ASSERT_TRUE(service.AppointPrimary(100 * kMs, kB, {kB}, &out));
   EXPECT_EQ(service.view().primary, kA);
   service.OnRequest(500 * kMs, Incarnation{3}, ask, &out);  // is not renewed
   service.OnTick(999 * kMs, &out);

@@ -28,7 +28,8 @@ class PosixWorld final : public EnvWorld {
       posix::WorldOptions options;
       options.folder = folder.path();
       options.disk_threads = 2;
-      options.network = {.self = id, .cluster = 7, .listen = "127.0.0.1:0"};
+      options.network = {
+          .self = id, .cluster = 7, .listen_address = "127.0.0.1:0"};
       world = std::move(posix::World::Create(options)).value();
       bus = world->network().Join(id);
       env = world->EnvOf(id, bus.get());

@@ -44,7 +44,7 @@ TEST_F(FiberTest, ResumesWhereItWasSuspended) {
   EXPECT_TRUE(fiber->done());
   EXPECT_EQ(steps, (std::vector<int>{1, 2, 3}));
   pool_.Destroy(fiber);
-  EXPECT_EQ(pool_.live(), 0u);
+  EXPECT_EQ(pool_.live_count(), 0u);
 }
 
 TEST_F(FiberTest, PoolKnowsTheRunningFiber) {
@@ -166,7 +166,7 @@ TEST_F(FiberTest, StacksAreReused) {
 TEST(StackReserveDeathTest, NewPoolReusesStacksWithTheirGuardPages) {
   fiber::StackSlabCache reserve;
   for (const std::byte found : {std::byte{0}, std::byte{7}}) {
-    fiber::StackPool pool({.reserve = &reserve});
+    fiber::StackPool pool({.slab_cache = &reserve});
     const fiber::Stack stack = pool.Acquire();
     EXPECT_EQ(stack.bottom[0], found);
     stack.bottom[0] = std::byte{7};
@@ -193,7 +193,7 @@ TEST_F(FiberTest, AThousandParkedFibersCanBeUnwound) {
     pool_.Destroy(fiber);
   }
   EXPECT_EQ(alive, 0);
-  EXPECT_EQ(pool_.live(), 0u);
+  EXPECT_EQ(pool_.live_count(), 0u);
 }
 
 class FiberDeathTest : public FiberTest {};

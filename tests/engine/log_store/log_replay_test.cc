@@ -241,7 +241,7 @@ TEST(LogReplay, MissingFirstEntriesAreMarkedAsCorrupt) {
 }
 
 TEST(LogReplay, GarbagePayloadsNeverCrashAndNeverGrowWithoutBound) {
-  RandomStream random(5, Purpose("test.log_replay"));
+  RandomStream random(5, PurposeId("test.log_replay"));
   for (int round = 0; round < 3000; ++round) {
     LogReplay replay;
     for (int i = 0; i < 8; ++i) {

@@ -90,13 +90,14 @@ std::size_t Live(FakeDisk* disk, const wal::WalOptions& options) {
   return kSteps;
 }
 
-bool Matches(const Recovery& found, const Step& step) {
+bool Matches(const RecoveryResult& found, const Step& step) {
   return found.log.base == step.base && found.log.entries == step.entries &&
          found.meta.version.value() == step.meta;
 }
 
 // An interrupted step may have stored only the first entries of its append.
-bool MatchesInPart(const Recovery& found, const Step& from, const Step& to) {
+bool MatchesInPart(const RecoveryResult& found, const Step& from,
+                   const Step& to) {
   const auto& entries = found.log.entries;
   return found.log.base == to.base && from.base == to.base &&
          found.meta.version.value() == to.meta &&
@@ -115,7 +116,7 @@ TEST_P(LogStoreCrash, EveryCrashPointRecoversTheStateBeforeOrAfterAStep) {
   const std::vector<Step> steps = Steps();
   FakeDisk whole;
   ASSERT_EQ(Live(&whole, options_), kSteps);
-  RandomStream random(11, Purpose("test.log_store_crash"));
+  RandomStream random(11, PurposeId("test.log_store_crash"));
   for (std::uint64_t k = 0; k <= whole.mutations(); ++k) {
     for (std::uint64_t image = 0; image < 8; ++image) {
       FakeDisk disk;
@@ -134,11 +135,12 @@ TEST_P(LogStoreCrash, EveryCrashPointRecoversTheStateBeforeOrAfterAStep) {
       }
       LogBoot boot(&disk, options_);
       ASSERT_TRUE(boot.opened()) << boot.status() << " at " << k;
-      const Recovery& found = boot.recovery();
+      const RecoveryResult& found = boot.recovery();
       ASSERT_TRUE(found.log.corrupt.empty()) << k;
       // Until the model has stored something, the disk must still count as
       // blank.
-      EXPECT_EQ(found.log.blank, found.meta.version == MetaVersion{}) << k;
+      EXPECT_EQ(found.log.promises_unknown, found.meta.version == MetaVersion{})
+          << k;
       const Step& reached = steps[done];
       const Step& next = steps[std::min(done + 1, kSteps)];
       EXPECT_TRUE(Matches(found, reached) || Matches(found, next) ||
@@ -178,7 +180,7 @@ INSTANTIATE_TEST_SUITE_P(SegmentSizes, LogStoreCrash,
 
 TEST(LogStoreCrashes, IncarnationNumberIsNeverReused) {
   FakeDisk disk;
-  RandomStream random(5, Purpose("test.incarnation"));
+  RandomStream random(5, PurposeId("test.incarnation"));
   Incarnation highest;
   for (int boots = 0; boots < 60; ++boots) {
     disk.FreezeAt(disk.mutations() + random.Below(25));

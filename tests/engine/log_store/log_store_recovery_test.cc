@@ -109,7 +109,7 @@ TEST(LogStoreRecovery, MissingWalOrMetadataFileIsDataLoss) {
   // The second boot finds a new cell, so the replica knows that it lost data.
   LogBoot again(no_cell.get());
   ASSERT_TRUE(again.status().ok()) << again.status();
-  EXPECT_TRUE(again.recovery().log.blank);
+  EXPECT_TRUE(again.recovery().log.promises_unknown);
 }
 
 TEST(LogStoreRecovery, TornTailIsTruncatedAndItsSizeReported) {
@@ -145,7 +145,7 @@ TEST(LogStoreRecovery, PlantedBugTruncatesTheLogAtTheFirstCorruptEntry) {
 
 // Otherwise a node with restored files would vote as if it had lost nothing.
 TEST(LogStoreRecovery, IoErrorOnTheRestoreMarkerFailsStartup) {
-  const std::string mark = std::string(kDirectory) + "/" + kRestoredName;
+  const std::string mark = std::string(kDirectory) + "/" + kRestoredMarkerFile;
   FakeDisk disk;
   TenEntries(&disk);
   ASSERT_TRUE(disk.Open(mark, {.create = true}).ok());

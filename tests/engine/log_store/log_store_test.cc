@@ -18,13 +18,13 @@ TEST(LogStore, NewReplicaDoesNotCountAsWiped) {
   {
     LogBoot boot(&disk, {}, 4096, /*bootstrap=*/true);
     ASSERT_TRUE(boot.opened()) << boot.status();
-    EXPECT_FALSE(boot.recovery().log.blank);
+    EXPECT_FALSE(boot.recovery().log.promises_unknown);
     EXPECT_EQ(boot.recovery().incarnation, Incarnation{1});
     EXPECT_EQ(boot.store().last(), LogPosition{});
   }
   LogBoot again(&disk);
   ASSERT_TRUE(again.opened());
-  EXPECT_FALSE(again.recovery().log.blank);
+  EXPECT_FALSE(again.recovery().log.promises_unknown);
   EXPECT_EQ(again.recovery().incarnation, Incarnation{2});
 }
 
@@ -35,13 +35,13 @@ TEST(LogStore, EmptyDiskCountsAsWipedUntilHardStateIsStored) {
   for (std::uint32_t life = 1; life <= 3; ++life) {
     LogBoot boot(&disk);
     ASSERT_TRUE(boot.opened()) << boot.status();
-    EXPECT_TRUE(boot.recovery().log.blank) << life;
+    EXPECT_TRUE(boot.recovery().log.promises_unknown) << life;
     EXPECT_EQ(boot.recovery().incarnation, Incarnation{life});
     if (life < 3) boot.Append(1, life, life);
     if (life == 3) boot.Do([](LogStore& s) { s.SubmitMeta(MetaOf(1)); });
   }
   LogBoot boot(&disk);
-  EXPECT_FALSE(boot.recovery().log.blank);
+  EXPECT_FALSE(boot.recovery().log.promises_unknown);
 }
 
 TEST(LogStore, WipedDiskIsDetected) {
@@ -51,13 +51,13 @@ TEST(LogStore, WipedDiskIsDetected) {
   }
   FakeDisk wiped;
   LogBoot again(&wiped);
-  EXPECT_TRUE(again.recovery().log.blank);
+  EXPECT_TRUE(again.recovery().log.promises_unknown);
 }
 
 // Whoever starts a node with restored files puts a file beside the log. The
 // entries stay, but the model must learn that some may be missing.
 TEST(LogStore, RestoredBackupCountsAsWipedUntilHardStateIsStored) {
-  const std::string mark = std::string(kDirectory) + "/" + kRestoredName;
+  const std::string mark = std::string(kDirectory) + "/" + kRestoredMarkerFile;
   FakeDisk disk;
   {
     LogBoot boot(&disk, {}, 4096, /*bootstrap=*/true);
@@ -68,7 +68,7 @@ TEST(LogStore, RestoredBackupCountsAsWipedUntilHardStateIsStored) {
   for (int life = 0; life < 2; ++life) {
     LogBoot boot(&disk);
     ASSERT_TRUE(boot.opened()) << boot.status();
-    EXPECT_TRUE(boot.recovery().log.blank) << life;
+    EXPECT_TRUE(boot.recovery().log.promises_unknown) << life;
     EXPECT_EQ(boot.recovery().log.entries.size(), 3u);
     EXPECT_EQ(boot.recovery().meta, MetaOf(1));
     EXPECT_FALSE(disk.Stat(mark).ok());
@@ -78,7 +78,7 @@ TEST(LogStore, RestoredBackupCountsAsWipedUntilHardStateIsStored) {
     boot.Do([](LogStore& s) { s.SubmitMeta(MetaOf(2)); });
   }
   LogBoot boot(&disk);
-  EXPECT_FALSE(boot.recovery().log.blank);
+  EXPECT_FALSE(boot.recovery().log.promises_unknown);
 }
 
 TEST(LogStore, AppendedEntriesAreReportedDurableAndRecovered) {
@@ -119,9 +119,9 @@ TEST(LogStore, HardStateIsDurableInOrderWithEntries) {
     s.SubmitAppend(Entries(1, 2, 2));
   });
   ASSERT_EQ(boot.listener().marks.size(), 3u);
-  EXPECT_EQ(boot.listener().marks[0], (DurableMark{At(1, 1), MetaVersion{0}}));
-  EXPECT_EQ(boot.listener().marks[1], (DurableMark{At(1, 1), MetaVersion{1}}));
-  EXPECT_EQ(boot.listener().marks[2], (DurableMark{At(1, 2), MetaVersion{1}}));
+  EXPECT_EQ(boot.listener().marks[0], (DurablePoint{At(1, 1), MetaVersion{0}}));
+  EXPECT_EQ(boot.listener().marks[1], (DurablePoint{At(1, 1), MetaVersion{1}}));
+  EXPECT_EQ(boot.listener().marks[2], (DurablePoint{At(1, 2), MetaVersion{1}}));
 }
 
 TEST(LogStore, HardStateSurvivesAPowerLoss) {
@@ -173,15 +173,15 @@ TEST(LogStore, LossDetectionWatermarkTrailsTheDurableIndex) {
   for (std::uint64_t i = 1; i <= 6; ++i) append(1, i);
   boot.Do([](LogStore& s) {
     EXPECT_EQ(s.durable().log, At(1, 6));
-    EXPECT_GE(s.proven(), At(1, 3));
-    EXPECT_LT(s.proven(), At(1, 6));
+    EXPECT_GE(s.loss_detectable_upto(), At(1, 3));
+    EXPECT_LT(s.loss_detectable_upto(), At(1, 6));
   });
   boot.Do([](LogStore& s) { s.SubmitTruncateSuffix(LogIndex{2}); });
-  boot.Do([](LogStore& s) { EXPECT_EQ(s.proven(), At(1, 2)); });
+  boot.Do([](LogStore& s) { EXPECT_EQ(s.loss_detectable_upto(), At(1, 2)); });
   for (std::uint64_t i = 3; i <= 9; ++i) append(2, i);
   boot.Do([](LogStore& s) {
-    EXPECT_GE(s.proven(), At(2, 5));
-    EXPECT_LT(s.proven(), At(2, 9));
+    EXPECT_GE(s.loss_detectable_upto(), At(2, 5));
+    EXPECT_LT(s.loss_detectable_upto(), At(2, 9));
   });
 }
 
@@ -193,7 +193,7 @@ TEST(LogStore, EntriesTruncatedBeforeSyncAreNeverReportedDurable) {
     s.SubmitTruncateSuffix(LogIndex{1});
     s.SubmitAppend(Entries(2, 2, 2));
   });
-  for (const DurableMark& mark : boot.listener().marks) {
+  for (const DurablePoint& mark : boot.listener().marks) {
     EXPECT_TRUE(mark.log == At(1, 1) || mark.log == At(2, 2));
   }
   EXPECT_EQ(boot.store().durable().log, At(2, 2));
@@ -280,8 +280,8 @@ TEST(LogStore, OldEntriesAreReadBackFromDisk) {
   const wal::WalOptions options{.segment = wal::kSegmentHeaderBytes + 300};
   LogBoot boot(&disk, options, /*cached=*/4);
   for (std::uint64_t i = 1; i <= 30; ++i) boot.Append(1, i, i);
-  EXPECT_FALSE(boot.store().Cached(LogIndex{20}, LogIndex{30}));
-  EXPECT_TRUE(boot.store().Cached(LogIndex{27}, LogIndex{30}));
+  EXPECT_FALSE(boot.store().IsCached(LogIndex{20}, LogIndex{30}));
+  EXPECT_TRUE(boot.store().IsCached(LogIndex{27}, LogIndex{30}));
   boot.Do([](LogStore& s) {
     const auto all = Read(s, 1, 30);
     ASSERT_TRUE(all.ok()) << all.status();
@@ -339,7 +339,7 @@ TEST(LogStore, FailedSyncIsReportedOnceAndStopsAllWrites) {
   boot.Append(1, 3, 3);
   boot.Do([](LogStore& s) { s.SubmitMeta(MetaOf(1)); });
   EXPECT_EQ(boot.listener().errors.size(), 1u);
-  EXPECT_EQ(boot.store().durable(), (DurableMark{At(1, 1), MetaVersion{0}}));
+  EXPECT_EQ(boot.store().durable(), (DurablePoint{At(1, 1), MetaVersion{0}}));
 }
 
 TEST(LogStore, FailedHardStateWriteStopsLaterAppends) {
@@ -355,7 +355,7 @@ TEST(LogStore, FailedHardStateWriteStopsLaterAppends) {
     s.SubmitAppend(Entries(1, 1, 1));
   });
   EXPECT_EQ(boot.listener().errors.size(), 1u);
-  EXPECT_EQ(boot.store().durable(), DurableMark{});
+  EXPECT_EQ(boot.store().durable(), DurablePoint{});
 }
 
 TEST(LogStore, FullDiskReturnsADistinctErrorAndRestartRecovers) {

@@ -50,14 +50,14 @@ inline absl::StatusOr<std::vector<replication::LogEntry>> Read(
 
 class MemoryLogListener : public LogStoreListener {
  public:
-  void OnDurable(const DurableMark& mark) override { marks.push_back(mark); }
+  void OnDurable(const DurablePoint& mark) override { marks.push_back(mark); }
   void OnLogError(const absl::Status& status) override {
     errors.push_back(status);
   }
-  DurableMark last() const {
-    return marks.empty() ? DurableMark{} : marks.back();
+  DurablePoint last() const {
+    return marks.empty() ? DurablePoint{} : marks.back();
   }
-  std::vector<DurableMark> marks;
+  std::vector<DurablePoint> marks;
   std::vector<absl::Status> errors;
 };
 
@@ -92,13 +92,13 @@ class LogBoot {
   MemoryLogListener& listener() { return listener_; }
   bool opened() const { return recovery_.ok(); }
   const absl::Status& status() const { return recovery_.status(); }
-  const Recovery& recovery() const { return *recovery_; }
+  const RecoveryResult& recovery() const { return *recovery_; }
 
  private:
   testing::TestNode node_;
   MemoryLogListener listener_;
   std::unique_ptr<LogStore> store_;
-  absl::StatusOr<Recovery> recovery_ = absl::UnknownError("not opened");
+  absl::StatusOr<RecoveryResult> recovery_ = absl::UnknownError("not opened");
 };
 
 }  // namespace wringer::log_store

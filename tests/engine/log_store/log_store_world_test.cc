@@ -29,7 +29,7 @@ class Lives {
   Lives(const Profile& profile, std::uint64_t seed)
       : world_({.seed = seed}),
         runtime_(&world_, NodeId{1}),
-        random_(seed, Purpose("test.lives")) {
+        random_(seed, PurposeId("test.lives")) {
     auto options = sim::MakeDiskOptions(profile.name, "sata-ssd");
     EXPECT_TRUE(options.ok());
     options->seed = seed;
@@ -101,7 +101,7 @@ class Lives {
   }
 
   void Die() {
-    promised_ = boots_ > 0 ? store_->durable() : DurableMark{};
+    promised_ = boots_ > 0 ? store_->durable() : DurablePoint{};
     promises_ += listener_.marks.size();
     runtime_.Fence();
     if (random_.Below(3) == 0) {
@@ -115,14 +115,14 @@ class Lives {
     runtime_.CheckNothingLeft();
     ASSERT_TRUE(runtime_.defects().empty()) << runtime_.defects()[0];
     // If Open did not finish, the last report of the run before is still valid.
-    if (listener_.marks.empty() && promised_ == DurableMark{}) {
+    if (listener_.marks.empty() && promised_ == DurablePoint{}) {
       promised_ = before_;
     } else {
       before_ = promised_;
     }
   }
 
-  void Check(const Recovery& found) {
+  void Check(const RecoveryResult& found) {
     EXPECT_TRUE(found.log.corrupt.empty());
     const auto& entries = found.log.entries;
     ASSERT_GE(entries.size(), promised_.log.index.value());
@@ -165,8 +165,8 @@ class Lives {
   // For the payload of every entry: the version of the hard state submitted
   // before it.
   std::map<std::string, std::uint64_t> meta_before_;
-  DurableMark promised_;
-  DurableMark before_;
+  DurablePoint promised_;
+  DurablePoint before_;
   Incarnation incarnation_;
   std::uint64_t boots_ = 0;
   std::uint64_t promises_ = 0;

@@ -129,7 +129,7 @@ TEST(MetaCell, OlderFormatVersionsAreReadable) {
     p.Raw("vote");
     p.Flush();
     std::string number;
-    Writer(&number).U32(place.copy);
+    Writer(&number).U32(place.copy_index);
     const Slice path = version == 2 ? Slice() : Slice(place.path);
     std::string copy;
     Writer w(&copy);

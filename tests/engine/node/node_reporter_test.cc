@@ -27,33 +27,35 @@ Status Leader(std::vector<std::uint32_t> voters,
 }
 
 TEST(NextMembershipChange, NewMemberJoinsAsALearnerBeforeVoting) {
-  const auto first = NextChange(Leader({1, 2, 3}), Nodes({1, 2, 4}), true);
+  const auto first =
+      NextMembershipChange(Leader({1, 2, 3}), Nodes({1, 2, 4}), true);
   ASSERT_TRUE(first.has_value());
   EXPECT_EQ(first->voters, Nodes({1, 2, 3}));
   EXPECT_EQ(first->learners, Nodes({4}));
   const auto second =
-      NextChange(Leader({1, 2, 3}, {4}), Nodes({1, 2, 4}), true);
+      NextMembershipChange(Leader({1, 2, 3}, {4}), Nodes({1, 2, 4}), true);
   ASSERT_TRUE(second.has_value());
   EXPECT_EQ(second->voters, Nodes({1, 2, 4}));
   EXPECT_TRUE(second->learners.empty());
-  EXPECT_TRUE(second->responded);
+  EXPECT_TRUE(second->require_voter_response);
 }
 
 TEST(NextMembershipChange, NoChangeIfTheMembershipMatchesTheTarget) {
-  EXPECT_FALSE(NextChange(Leader({1, 2, 4}), Nodes({1, 2, 4}), true));
+  EXPECT_FALSE(NextMembershipChange(Leader({1, 2, 4}), Nodes({1, 2, 4}), true));
   // 4 has started with an empty disk. It votes when it has caught up.
-  EXPECT_FALSE(NextChange(Leader({1, 2}, {}, {4}), Nodes({1, 2, 4}), true));
+  EXPECT_FALSE(
+      NextMembershipChange(Leader({1, 2}, {}, {4}), Nodes({1, 2, 4}), true));
 }
 
 TEST(NextMembershipChange, WaitsForAPendingJointConfiguration) {
   Status joint = Leader({1, 2, 3});
   joint.voters_next = Nodes({1, 2, 4});
-  EXPECT_FALSE(NextChange(joint, Nodes({1, 2, 5}), true));
+  EXPECT_FALSE(NextMembershipChange(joint, Nodes({1, 2, 5}), true));
 }
 
 TEST(NextMembershipChange, RemovesLearnersThatAreNotInTheTarget) {
   const auto change =
-      NextChange(Leader({1, 2, 3}, {4}), Nodes({1, 2, 3}), true);
+      NextMembershipChange(Leader({1, 2, 3}, {4}), Nodes({1, 2, 3}), true);
   ASSERT_TRUE(change.has_value());
   EXPECT_EQ(change->voters, Nodes({1, 2, 3}));
   EXPECT_TRUE(change->learners.empty());
@@ -61,14 +63,16 @@ TEST(NextMembershipChange, RemovesLearnersThatAreNotInTheTarget) {
 
 TEST(NextMembershipChange, ChangesOneVoterAtATimeWithoutJointConsensus) {
   const auto joins =
-      NextChange(Leader({1, 2, 3}, {4}), Nodes({1, 2, 4}), false);
+      NextMembershipChange(Leader({1, 2, 3}, {4}), Nodes({1, 2, 4}), false);
   ASSERT_TRUE(joins.has_value());
   EXPECT_EQ(joins->voters, Nodes({1, 2, 3, 4}));
-  const auto leaves = NextChange(Leader({1, 2, 3, 4}), Nodes({1, 2, 4}), false);
+  const auto leaves =
+      NextMembershipChange(Leader({1, 2, 3, 4}), Nodes({1, 2, 4}), false);
   ASSERT_TRUE(leaves.has_value());
   EXPECT_EQ(leaves->voters, Nodes({1, 2, 4}));
   // 4 has no vote yet, because it has no data.
-  EXPECT_FALSE(NextChange(Leader({1, 2, 3}, {}, {4}), Nodes({1, 2, 4}), false));
+  EXPECT_FALSE(NextMembershipChange(Leader({1, 2, 3}, {}, {4}),
+                                    Nodes({1, 2, 4}), false));
 }
 
 }  // namespace

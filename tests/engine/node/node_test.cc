@@ -50,7 +50,7 @@ TEST(Node, WriteToOneReplicaGroupDoesNotAffectAnother) {
     const Node& node = cluster.process(NodeId{i});
     EXPECT_EQ(node.Find(kFirstDataGroup)->Inspect().state_digest, 0u);
     EXPECT_NE(node.Find(kOther)->Inspect().state_digest, 0u);
-    EXPECT_EQ(node.counters().unknown_group, 0u);
+    EXPECT_EQ(node.counters().unknown_group_frames, 0u);
   }
   EXPECT_EQ(cluster.process(NodeId{1}).Find(GroupId{9}), nullptr);
 }
@@ -99,10 +99,10 @@ TestClusterOptions WithTransactions() {
     const std::vector<NodeId> nodes = {NodeId{1}, NodeId{2}, NodeId{3}};
     client::ShardedOptions client;
     client.client.cluster = node->replicas.front().cluster;
-    client.client.nodes = client.directory = nodes;
-    client.client.register_level = {wire::WriteLevelKind::kQuorum, 0};
+    client.client.nodes = client.directory_nodes = nodes;
+    client.client.session_open_level = {wire::WriteLevelKind::kQuorum, 0};
     client.groups = {{kFirstDataGroup, nodes}, {kOther, nodes}};
-    node->transactions = {.client = client, .first_op = OpId{10'000}};
+    node->txn_resolver = {.client = client, .first_op = OpId{10'000}};
   };
   return options;
 }
@@ -183,12 +183,12 @@ TEST(Node, RecoversAbandonedTransactionsAfterAllNodesAreReplaced) {
     const std::vector<NodeId> gone = {NodeId{8}, NodeId{9}};
     client::ShardedOptions client;
     client.client.cluster = node->replicas.front().cluster;
-    client.client.nodes = client.directory = gone;
-    client.client.register_level = {wire::WriteLevelKind::kQuorum, 0};
+    client.client.nodes = client.directory_nodes = gone;
+    client.client.session_open_level = {wire::WriteLevelKind::kQuorum, 0};
     client.client.deadline = 600 * kSecond;
     client.client.max_attempts = 10'000;
     client.groups = {{kFirstDataGroup, gone}, {kOther, gone}};
-    node->transactions = {.client = client, .first_op = OpId{1000}};
+    node->txn_resolver = {.client = client, .first_op = OpId{1000}};
   };
   TestCluster cluster(options);
   cluster.BootAll();
@@ -228,7 +228,7 @@ TEST(ShardBalancer, IgnoresLoadReportsRequestedInAnEarlierTerm) {
   LostSurveys lost;
   node.env()->bus = &lost;
   client::ShardedOptions options;
-  options.client.nodes = options.directory = {NodeId{1}};
+  options.client.nodes = options.directory_nodes = {NodeId{1}};
   options.groups = {{kFirstDataGroup, {NodeId{1}}}};
   client::ShardedClient client(options, node.env(), &lost);
   client.Start();

@@ -83,7 +83,7 @@ TEST(ReplicaDir, RecreatedReplicaGetsANewDirectory) {
   Store(disk.get(), "/g2.1/log/meta");
   EXPECT_TRUE(Found(disk.get()).exists());
   ASSERT_TRUE(Delete(disk.get()));
-  EXPECT_EQ(Found(disk.get()).number(), 2u);
+  EXPECT_EQ(Found(disk.get()).generation(), 2u);
 }
 
 TEST(ReplicaDir, ReplicaDeletionIsAtomicUnderPowerLoss) {
@@ -103,7 +103,7 @@ TEST(ReplicaDir, ReplicaDeletionIsAtomicUnderPowerLoss) {
       std::uint64_t unit = 0;
       disk->Crash([&] { return (kept >> (unit++ % 2) & 1) != 0; });
       ReplicaDir folder = Found(disk.get());
-      if (folder.number() == 0) {
+      if (folder.generation() == 0) {
         ++whole;
         for (const std::string& path : kFiles) {
           EXPECT_EQ(disk->Contents(path), "x");

@@ -36,12 +36,12 @@ class NetworkTest : public testing::Test {
   std::unique_ptr<Network> Make(NodeId self, std::uint64_t cluster = 7,
                                 std::string listen = "127.0.0.1:0") {
     NetworkOptions options{.self = self, .cluster = cluster};
-    options.listen = std::move(listen);
+    options.listen_address = std::move(listen);
     options.secret = secret_;
     options.redial_min = 1 * kMillisecond;
     options.redial_max = 4 * kMillisecond;
     options.dial_timeout = dial_timeout_;
-    options.queue_bytes = 1 << 20;
+    options.max_queue_bytes = 1 << 20;
     auto network = Network::Create(options, loop_.get(), pool_.get(), &log_);
     EXPECT_TRUE(network.ok()) << network.status();
     return std::move(network).value();
@@ -126,9 +126,9 @@ TEST_F(TwoNodesTest, PriorityMessagesUseASeparateConnection) {
   out_->Send(kN2, "first");
   RunUntil([&] { return ear_.heard.size() == 1; });
   out_->Send(kN2, std::string(500'000, 'b'));
-  EXPECT_TRUE(out_->Backlogged(kN2));
+  EXPECT_TRUE(out_->IsBacklogged(kN2));
   out_->SendUrgent(kN2, "heartbeat");
-  RunUntil([&] { return ear_.heard.size() == 3 && !out_->Backlogged(kN2); });
+  RunUntil([&] { return ear_.heard.size() == 3 && !out_->IsBacklogged(kN2); });
   EXPECT_EQ(n1_->stats().connects, 2u);
 }
 
@@ -322,10 +322,10 @@ TEST(LogTrace, DropsAndCountsLinesWhenStderrIsFull) {
 }
 
 TEST(Handshake, ProofIsValidForOnlyOneConnectionAndDirection) {
-  const Handshake a{.cluster = 9, .self = kN1, .other = kN2, .random = {1, 2}};
-  const Handshake b{.cluster = 9, .self = kN2, .other = kN1, .random = {3, 4}};
+  const Handshake a{.cluster = 9, .self = kN1, .peer = kN2, .nonce = {1, 2}};
+  const Handshake b{.cluster = 9, .self = kN2, .peer = kN1, .nonce = {3, 4}};
   Handshake later = b;
-  later.random[1] = 5;
+  later.nonce[1] = 5;
   const std::string proof = HandshakeMac("s", Side::kConnected, a, b, "");
   EXPECT_NE(proof, HandshakeMac("s", Side::kAccepted, a, b, ""));
   EXPECT_NE(proof, HandshakeMac("s", Side::kConnected, a, later, ""));
@@ -334,9 +334,9 @@ TEST(Handshake, ProofIsValidForOnlyOneConnectionAndDirection) {
 }
 
 TEST(Handshake, ProofCoversTheTlsChannelBindingIfBothNodesSupportIt) {
-  const Handshake older{.self = kN1, .other = kN2, .random = {1, 2}};
+  const Handshake older{.self = kN1, .peer = kN2, .nonce = {1, 2}};
   Handshake newer = older;
-  newer.random[0] |= Handshake::kBindingMarker << 32;
+  newer.nonce[0] |= Handshake::kBindingMarker << 32;
   const auto supports_binding = [](const Handshake& a, const Handshake& b) {
     return HandshakeMac("s", Side::kConnected, a, b, "tls") !=
            HandshakeMac("s", Side::kConnected, a, b, "");
@@ -354,12 +354,12 @@ TEST(HandshakeProof, IsHmacSha256) {  // RFC 4231, test case 2
 
 TEST(Handshake, OnlyValidMessagesAreDecoded) {
   std::string bytes;
-  EncodeHandshake({.cluster = 9, .self = kN1, .other = kN2}, &bytes);
+  EncodeHandshake({.cluster = 9, .self = kN1, .peer = kN2}, &bytes);
   ASSERT_EQ(bytes.size(), Handshake::kBytes);
   const auto opening = DecodeHandshake(bytes);
   ASSERT_TRUE(opening.has_value());
   EXPECT_EQ(opening->cluster, 9u);
-  EXPECT_EQ(opening->other, kN2);
+  EXPECT_EQ(opening->peer, kN2);
   bytes[0] = 'G';
   EXPECT_FALSE(DecodeHandshake(bytes).has_value());
 }

@@ -48,9 +48,9 @@ TEST(Index, IndexKeysSortInValueOrder) {
 std::string Chosen(const std::string& text, LogIndex at = LogIndex{10}) {
   const std::vector<Index> indexes = {
       {.spec = {.name = "age", .prefix = "user:", .field = "age"},
-       .complete = LogIndex{5}},
+       .completed_at = LogIndex{5}},
       {.spec = {.name = "city", .prefix = "user:", .field = "city"},
-       .complete = LogIndex{5}},
+       .completed_at = LogIndex{5}},
       {.spec = {.name = "new", .prefix = "", .field = "mail"}}};
   const auto query = Parse(text);
   EXPECT_TRUE(query.ok()) << query.status();
@@ -79,7 +79,7 @@ TEST(Index, IsChosenOnlyForConditionsThatEveryResultRowMustMeet) {
 TEST(Index, HighPrecisionNumberMatchesExactlyOneIndexRange) {
   const std::vector<Index> indexes = {
       {.spec = {.name = "n", .prefix = "", .field = "n"},
-       .complete = LogIndex{1}}};
+       .completed_at = LogIndex{1}}};
   const std::pair<const char*, const char*> cases[] = {
       {"10.3333333333", "n > 5"},
       {"9.3333333333", "n > 2 and n < 10"},
@@ -90,9 +90,9 @@ TEST(Index, HighPrecisionNumberMatchesExactlyOneIndexRange) {
   for (const auto& [value, where] : cases) {
     const Query query = *Parse(absl::StrCat("scan * where ", where));
     const std::string record = txn::EncodeRecord({{"n", value}});
-    EXPECT_TRUE(
-        Holds(query.select.where,
-              {.key = "k", .tag = OpId{1}, .is_record = true, .value = record}))
+    EXPECT_TRUE(Matches(
+        query.select.where,
+        {.key = "k", .tag = OpId{1}, .is_record = true, .value = record}))
         << where;
     const auto use =
         ChooseIndex(indexes, {.keys = {KeysOf(query)}, .select = query.select},
@@ -142,8 +142,9 @@ TEST(Index, CommandsAndResponsesRoundTrip) {
   ASSERT_TRUE(DecodeIndexCommand(bytes, &read).ok());
   EXPECT_EQ(read, order);
   const IndexResult answer{
-      .status = IndexResult::Status::kOther,
-      .indexes = {{.spec = order.spec, .complete = {}, .built_to = "k7"}}};
+      .status = IndexResult::Status::kSpecConflict,
+      .indexes = {
+          {.spec = order.spec, .completed_at = {}, .build_cursor = "k7"}}};
   IndexResult told;
   const std::string answered = EncodeIndexResult(answer);
   ASSERT_TRUE(DecodeIndexResult(answered, &told).ok());

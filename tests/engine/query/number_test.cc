@@ -51,15 +51,15 @@ TEST(Decimal, ComparesAnyNumberOfDecimalsByValue) {
 
 TEST(Decimal, SumRoundsToNineDecimalPlaces) {
   const Selection select = Parse("sum value *")->select;
-  Totals totals(select);
+  Aggregator totals(select);
   for (const char* value : {"0.30000000000000004", "0.7999999999999999",
                             "0.9999999999", "-0.09999999999999998", "text"}) {
     totals.Add(
         Item{.key = "k", .tag = OpId{1}, .is_record = false, .value = value});
   }
-  const Total total = totals.Take().front();
+  const Aggregate total = totals.Take().front();
   EXPECT_EQ(ToText(total.sum), "2");
-  EXPECT_EQ(total.texts, 1u);
+  EXPECT_EQ(total.non_numeric_count, 1u);
 }
 
 TEST(Number, SumOverflowIsRejected) {

@@ -106,7 +106,7 @@ TEST(Condition, ComparesNumbersAsNumbersAndTextsAsBytes) {
   const auto holds = [](const Item& item, const std::string& where) {
     const auto query = Parse("count * where " + where);
     EXPECT_TRUE(query.ok()) << query.status();
-    return Holds(query->select.where, item);
+    return Matches(query->select.where, item);
   };
   for (const char* where :
        {"age < 10", "age > '10'", "city = 'Oslo'", "city starts 'Os'",

@@ -63,8 +63,9 @@ class Groups {
     EXPECT_TRUE(DecodePage(bytes, &page).ok());
     EXPECT_EQ(page, question.page);
     const std::vector<State>& all = states[question.group];
-    const bool first = page.at.index == LogIndex{};
-    *at = first ? LogPosition{Term{1}, LogIndex{all.size()}} : page.at;
+    const bool first = page.read_position.index == LogIndex{};
+    *at =
+        first ? LogPosition{Term{1}, LogIndex{all.size()}} : page.read_position;
     if (!first && random_->Below(20) == 0) {
       ++forgotten;
       return {.status = PageResult::Status::kViewExpired};
@@ -80,7 +81,7 @@ class Groups {
     }
     PageScan scan(page);
     for (const auto& [key, value] : wanted) {
-      if (!scan.Take({key, OpId{1}, true, value})) return scan.Finish();
+      if (!scan.AddItem({key, OpId{1}, true, value})) return scan.Finish();
     }
     PageResult result = scan.Finish();
     bytes.clear();
@@ -95,7 +96,8 @@ class Groups {
   State StateOf(const QueryResult& answer) {
     State state;
     for (const GroupResult& group : answer.groups) {
-      for (const auto& one : states[group.group][group.at.index.value() - 1]) {
+      for (const auto& one :
+           states[group.group][group.read_position.index.value() - 1]) {
         state.emplace(shard::UserKey(table.placement(), one.first), one.second);
       }
     }
@@ -112,7 +114,7 @@ class Groups {
 };
 
 QueryResult Ask(Groups* groups, const Query& query, RandomStream* random) {
-  Run run(query, groups->table, 1 + std::uint32_t(random->Below(12)));
+  Execution run(query, groups->table, 1 + std::uint32_t(random->Below(12)));
   std::vector<PageRequest> open;
   while (!run.done()) {
     for (PageRequest& question : run.TakeRequests()) {
@@ -142,7 +144,7 @@ std::vector<std::string> Naive(const State& state, const Query& query) {
   std::vector<std::string> keys;
   for (const auto& [key, value] : state) {
     if (KeysOf(query).Contains(key) &&
-        Holds(query.select.where, {key, OpId{1}, true, value})) {
+        Matches(query.select.where, {key, OpId{1}, true, value})) {
       keys.push_back(key);
     }
   }
@@ -175,28 +177,30 @@ TEST_P(RunTest, ScanReadsOneSnapshotPerGroup) {
     const bool more = wanted.size() > query.select.limit;
     if (more) wanted.resize(query.select.limit);
     ASSERT_EQ(KeysIn(answer), wanted) << text;
-    ASSERT_EQ(answer.next.has_value(), more) << text;
-    ASSERT_EQ(answer.next.value_or(""), more ? wanted.back() : "") << text;
+    ASSERT_EQ(answer.continue_after.has_value(), more) << text;
+    ASSERT_EQ(answer.continue_after.value_or(""), more ? wanted.back() : "")
+        << text;
   }
   EXPECT_GT(groups.forgotten, 100);
 }
 
 TEST(Aggregation, LargeGroupByValuesExceedTheSizeLimit) {
   const Query query = *Parse("count * by value");
-  Totals totals(query.select);
+  Aggregator totals(query.select);
   for (const char c : {'a', 'b', 'c', 'd', 'd', 'e'}) {
-    EXPECT_FALSE(totals.too_many());
-    totals.Add(Total{.by = std::string(1 << 20, c), .count = 1});
+    EXPECT_FALSE(totals.exceeds_limits());
+    totals.Add(
+        Aggregate{.group_by_value = std::string(1 << 20, c), .count = 1});
   }
-  EXPECT_TRUE(totals.too_many());
+  EXPECT_TRUE(totals.exceeds_limits());
 }
 
 TEST(Aggregation, MaxOfEqualNumbersIsIndependentOfInputOrder) {
   const Query query = *Parse("max n *");
   for (const bool swapped : {false, true}) {
-    Totals totals(query.select);
-    totals.Add(Total{.count = 1, .extreme = swapped ? "1" : "1.0"});
-    totals.Add(Total{.count = 1, .extreme = swapped ? "1.0" : "1"});
+    Aggregator totals(query.select);
+    totals.Add(Aggregate{.count = 1, .extreme = swapped ? "1" : "1.0"});
+    totals.Add(Aggregate{.count = 1, .extreme = swapped ? "1.0" : "1"});
     EXPECT_EQ(totals.Take()[0].extreme, "1");
   }
 }
@@ -213,12 +217,13 @@ TEST_P(RunTest, SumsAreMergedAcrossShards) {
       const int n = std::stoi(fields.at("n"));
       if (n > 9) sums[fields.at("a")] += n;
     }
-    ASSERT_EQ(answer.totals.size(), sums.size());
-    for (const Total& total : answer.totals) {
-      ASSERT_EQ(total.sum, Number(sums.at(*total.by)));
+    ASSERT_EQ(answer.aggregates.size(), sums.size());
+    for (const Aggregate& total : answer.aggregates) {
+      ASSERT_EQ(total.sum, Number(sums.at(*total.group_by_value)));
     }
   }
-  EXPECT_EQ(Ask(&groups, *Parse("count [x, y)"), &random).totals[0].count, 0u);
+  EXPECT_EQ(Ask(&groups, *Parse("count [x, y)"), &random).aggregates[0].count,
+            0u);
 }
 
 TEST_P(RunTest, MinMaxAndCountAreMergedAcrossShards) {
@@ -236,9 +241,9 @@ TEST_P(RunTest, MinMaxAndCountAreMergedAcrossShards) {
       const txn::Fields fields = txn::DecodeRecord(state.at(key));
       numbers[fields.at("a")].push_back(std::stoi(fields.at("n")));
     }
-    ASSERT_EQ(answer.totals.size(), numbers.size()) << text;
-    for (const Total& total : answer.totals) {
-      std::vector<int>& all = numbers.at(*total.by);
+    ASSERT_EQ(answer.aggregates.size(), numbers.size()) << text;
+    for (const Aggregate& total : answer.aggregates) {
+      std::vector<int>& all = numbers.at(*total.group_by_value);
       std::sort(all.begin(), all.end());
       const std::string extremes[] = {absl::StrCat(all.front()),
                                       absl::StrCat(all.back()), ""};
@@ -249,7 +254,7 @@ TEST_P(RunTest, MinMaxAndCountAreMergedAcrossShards) {
 }
 
 TEST(QueryExecution, ResultSizeLimitAppliesAcrossAllShards) {
-  query::Run run(*Parse("scan *"), shard::Table({"k3"}));
+  query::Execution run(*Parse("scan *"), shard::Table({"k3"}));
   for (const PageRequest& question : run.TakeRequests()) {
     PageResult result;
     Row& row = result.rows.emplace_back();
@@ -259,17 +264,17 @@ TEST(QueryExecution, ResultSizeLimitAppliesAcrossAllShards) {
   }
   const QueryResult answer = *run.Finish();
   EXPECT_EQ(KeysIn(answer), std::vector<std::string>{"k1"});
-  EXPECT_EQ(answer.next, "k1");
+  EXPECT_EQ(answer.continue_after, "k1");
 }
 
 TEST(QueryExecution, ExplainReturnsThePlanWithoutReadingRows) {
   const shard::Table table({"k3"});
-  query::Run run(*Parse("explain scan k* where a = 1 fields a, n limit 7"),
-                 table);
+  query::Execution run(
+      *Parse("explain scan k* where a = 1 fields a, n limit 7"), table);
   for (const PageRequest& question : run.TakeRequests()) {
-    EXPECT_EQ(question.page.examine, 0u);
+    EXPECT_EQ(question.page.max_examined, 0u);
     run.OnPage(question.group, NodeId{1}, {Term{1}, LogIndex{1}},
-               {.index = question.group == GroupId{3} ? "by_a" : ""});
+               {.index_name = question.group == GroupId{3} ? "by_a" : ""});
   }
   ASSERT_TRUE(run.done());
   EXPECT_EQ(run.Finish()->plan,
@@ -283,7 +288,7 @@ TEST(QueryExecution, ExplainReturnsThePlanWithoutReadingRows) {
 
 TEST(QueryExecution, ExplainShowsThatHashPlacementScansAllShards) {
   const shard::Table table = TableOf(Placement::kHash);
-  query::Run run(*Parse("explain count k1*"), table);
+  query::Execution run(*Parse("explain count k1*"), table);
   const std::vector<std::string> plan = run.Finish()->plan;
   ASSERT_GE(plan.size(), 2u);
   EXPECT_EQ(plan[0],

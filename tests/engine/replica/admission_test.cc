@@ -48,7 +48,7 @@ class AdmissionTest : public ::testing::Test, public env::Clock {
   Admission admission_{this};
   Admission::Request request_{.timeout = kTimeout};
   Nanos free_at_ = 0;
-  std::deque<std::pair<Nanos, Admission::Admitted>> open_;
+  std::deque<std::pair<Nanos, Admission::AdmittedRequest>> open_;
 };
 
 TEST_F(AdmissionTest, OverloadedServerKeepsGoodputNearCapacity) {
@@ -62,9 +62,9 @@ TEST_F(AdmissionTest, LateResponsesThrottleACoordinatorOnlyTemporarily) {
   request_.model_timeout = 300 * kMillisecond;
   const Nanos travel = 50 * kMillisecond;
   EXPECT_EQ(Second(kMicrosecond, travel).refused, 0);
-  request_.overdue += 50;
+  request_.overdue_responses += 50;
   EXPECT_EQ(Second(kMicrosecond, travel).refused, 0) << "most succeed";
-  request_.overdue += 500;
+  request_.overdue_responses += 500;
   EXPECT_GT(Second(kMicrosecond, travel).refused, 200);
   for (int i = 0; i < 3; ++i) Second(kMicrosecond, travel);
   EXPECT_EQ(Second(kMicrosecond, travel).refused, 0);
@@ -104,14 +104,14 @@ TEST_F(AdmissionTest, StalledServerIsReportedAsNotServing) {
 }
 
 TEST_F(AdmissionTest, OnlyRequestsWithADeadlineAreDroppedWhenLate) {
-  request_.waited = kTimeout;
+  request_.cpu_wait = kTimeout;
   EXPECT_EQ(admission_.Decide(request_), Decision::kDrop);
   request_.timeout = 0;
   EXPECT_EQ(admission_.Decide(request_), Decision::kAdmit);
 }
 
 TEST_F(AdmissionTest, SustainedCpuQueueingStillAdmitsSomeRequests) {
-  request_.waited = kTimeout / 4;
+  request_.cpu_wait = kTimeout / 4;
   const Counts first = Second(kMicrosecond, 100 * kMillisecond);
   EXPECT_GE(first.in_time, 100) << "a burst is admitted";
   const Counts later = Second(kMicrosecond, 100 * kMillisecond);
@@ -135,7 +135,7 @@ TEST_F(AdmissionTest, LargeUncommittedBacklogRejectsWrites) {
   request_.committed = LogIndex{500};
   Second(kMicrosecond);
   EXPECT_EQ(Second(kMicrosecond).refused, 1000);
-  EXPECT_EQ(admission_.Decide(request_), Decision::kStuck);
+  EXPECT_EQ(admission_.Decide(request_), Decision::kRefuseAsStuck);
   for (int i = 0; i < 100; ++i, now_ += 10 * kMillisecond) {
     request_.committed = request_.log_end;
     request_.log_end = request_.committed + 500;
@@ -164,7 +164,7 @@ TEST_F(AdmissionTest, HungRequestsDoNotBlockAllAdmission) {
 
 TEST_F(AdmissionTest, StorageQueueingDoesNotRaiseTheBaselineLatency) {
   request_.store_delay = 10 * kTimeout;
-  const Admission::Admitted queued = admission_.Admit(request_);
+  const Admission::AdmittedRequest queued = admission_.Admit(request_);
   now_ += request_.store_delay;
   admission_.OnResponded(queued, /*served=*/true);
   request_.store_delay = kTimeout * 3 / 4;

@@ -127,7 +127,7 @@ txn::Op BlindPut(std::uint64_t op, const std::string& key,
           .op = OpId{op},
           .key = key,
           .value = value,
-          .blind = true};
+          .is_blind_write = true};
 }
 
 TEST_F(ApplierTest, BlindPutsUpdateTheDigestAndTheLastPutWins) {
@@ -287,7 +287,7 @@ class SnapshotTest : public ApplierTest {
   // Gives the receiver 10 bytes of the stream, which are not the last.
   void SubmitPart(SnapshotReceiver* receiver, const Stream& stream,
                   std::size_t offset) {
-    receiver->Submit({.at = stream.at,
+    receiver->Submit({.position = stream.at,
                       .offset = offset,
                       .bytes = stream.bytes.substr(offset, 10),
                       .last = false});
@@ -301,7 +301,7 @@ class SnapshotTest : public ApplierTest {
     for (bool last = false; !last; ++stream.parts) {
       from.host.steps.clear();
       sender.Submit({.peer = NodeId{2},
-                     .at = stream.at,
+                     .position = stream.at,
                      .offset = stream.bytes.size(),
                      .max_bytes = part_bytes});
       node_.Wait(kMillisecond);
@@ -311,7 +311,7 @@ class SnapshotTest : public ApplierTest {
         break;
       }
       EXPECT_EQ(parts[0].offset, stream.bytes.size());
-      stream.at = parts[0].at;
+      stream.at = parts[0].position;
       stream.config = parts[0].config;
       stream.bytes += parts[0].bytes;
       last = parts[0].last;
@@ -333,7 +333,7 @@ class SnapshotTest : public ApplierTest {
     receiver.Start();
     for (std::size_t at = 0; at < stream.bytes.size(); at += part_bytes) {
       const std::string part = stream.bytes.substr(at, part_bytes);
-      receiver.Submit({.at = stream.at,
+      receiver.Submit({.position = stream.at,
                        .offset = at,
                        .bytes = part,
                        .last = at + part.size() == stream.bytes.size(),
@@ -395,15 +395,16 @@ TEST_F(SnapshotTest, AllChunksComeFromOnePointInTime) {
   SnapshotSender sender(node_.env(), &from->engine, &from->host);
   sender.Start();
   Stream stream;
-  sender.Submit({.peer = NodeId{2}, .at = {}, .offset = 0, .max_bytes = 10});
+  sender.Submit(
+      {.peer = NodeId{2}, .position = {}, .offset = 0, .max_bytes = 10});
   node_.Wait(kMillisecond);
-  stream.at = from->host.Steps<replication::SnapshotPart>()[0].at;
+  stream.at = from->host.Steps<replication::SnapshotPart>()[0].position;
   from->Write(OpKind::kPut, 50, "k2", "later");
   // Read the snapshot again from its start, as after a lost part.
   for (bool last = false; !last;) {
     from->host.steps.clear();
     sender.Submit({.peer = NodeId{2},
-                   .at = stream.at,
+                   .position = stream.at,
                    .offset = stream.bytes.size(),
                    .max_bytes = 33});
     node_.Wait(kMillisecond);
@@ -533,8 +534,8 @@ TEST_F(SnapshotTest, ChunksAreAcknowledgedAndAGapIsRejected) {
   submit(10);
   const auto stored = to->host.Steps<replication::SnapshotStored>();
   ASSERT_EQ(stored.size(), 2u);
-  EXPECT_EQ(stored[1].at, stream.at);
-  EXPECT_EQ(stored[1].upto, 20u);
+  EXPECT_EQ(stored[1].position, stream.at);
+  EXPECT_EQ(stored[1].stored_bytes, 20u);
   submit(30);
   const auto answers = to->host.Steps<replication::SnapshotInstalled>();
   ASSERT_EQ(answers.size(), 1u);
@@ -553,7 +554,7 @@ TEST_F(SnapshotTest, RestartedTransferDoesNotCountAsProgress) {
   receiver.Start();
   const auto progress_after = [&](std::size_t offset) {
     SubmitPart(&receiver, stream, offset);
-    return receiver.progress();
+    return receiver.received_bytes();
   };
   EXPECT_EQ(progress_after(0), 10u);
   EXPECT_EQ(progress_after(10), 20u);
@@ -571,7 +572,7 @@ TEST_F(SnapshotTest, TheReplicaExecutesEntriesWhileASnapshotArrives) {
   SnapshotReceiver receiver(to->options_, node_.env(), &to->engine,
                             &to->applier, &to->host);
   receiver.Start();
-  receiver.Submit({.at = stream.at,
+  receiver.Submit({.position = stream.at,
                    .offset = 0,
                    .bytes = stream.bytes.substr(0, 100),
                    .last = false});
@@ -579,7 +580,7 @@ TEST_F(SnapshotTest, TheReplicaExecutesEntriesWhileASnapshotArrives) {
   to->Write(OpKind::kRegisterSession, 1, "", "", true, /*client=*/9);
   to->Write(OpKind::kPut, 2, "mine", "v", true, /*client=*/9);
   EXPECT_EQ(to->applier.applied().index, LogIndex{2});
-  receiver.Submit({.at = stream.at,
+  receiver.Submit({.position = stream.at,
                    .offset = 100,
                    .bytes = stream.bytes.substr(100),
                    .last = true});
@@ -593,11 +594,12 @@ TEST_F(SnapshotTest, AnUnusedSnapshotIsReleased) {
   Fill(*from, 5);
   SnapshotSender sender(node_.env(), &from->engine, &from->host);
   sender.Start();
-  sender.Submit({.peer = NodeId{2}, .at = {}, .offset = 0, .max_bytes = 10});
+  sender.Submit(
+      {.peer = NodeId{2}, .position = {}, .offset = 0, .max_bytes = 10});
   node_.Wait(kSecond);
-  EXPECT_EQ(sender.held(), 1u);
+  EXPECT_EQ(sender.open_streams(), 1u);
   node_.Wait(200 * kSecond);
-  EXPECT_EQ(sender.held(), 0u);
+  EXPECT_EQ(sender.open_streams(), 0u);
   sender.Stop();
 }
 

@@ -64,7 +64,7 @@ TEST_P(Batches, FailedPreconditionWritesNothing) {
       {.expects = {{Expect::Kind::kAbsent, "a"}}, .ops = {Add("a", 1)}});
   ASSERT_EQ(refused.op_outcome, OpOutcome::kOk);
   EXPECT_FALSE(refused.reply.cas_applied);
-  EXPECT_EQ(client::BatchResultOf(refused)->failed, 0u);
+  EXPECT_EQ(client::BatchResultOf(refused)->failed_expect_index, 0u);
   EXPECT_EQ(cluster.Get("a").reply.value, "100");
 }
 
@@ -80,12 +80,12 @@ TEST(MultiRead, RangeReadIsPaginatedAndSkipsDeletedKeys) {
   const auto first = client::ReadResultOf(cluster.Read(read));
   ASSERT_EQ(first->items.size(), 1u);
   EXPECT_EQ(first->items[0].key, "b");
-  EXPECT_TRUE(first->more);
-  read.begin = first->next;
+  EXPECT_TRUE(first->has_more);
+  read.begin = first->next_key;
   const auto second = client::ReadResultOf(cluster.Read(read));
   ASSERT_EQ(second->items.size(), 1u);
   EXPECT_EQ(second->items[0].key, "d");
-  EXPECT_FALSE(second->more);
+  EXPECT_FALSE(second->has_more);
 }
 
 // Every request arrives twice, and every batch counts once.
@@ -152,7 +152,7 @@ TEST(ReplicaBatch, TransactionsDoNotStarveOtherOperations) {
     while (!cluster.done.contains(op)) transactions.Next();
     const Completion& done = cluster.done.at(op);
     EXPECT_EQ(done.op_outcome, OpOutcome::kOk);
-    EXPECT_LT(done.returned - done.called, 100 * kMillisecond);
+    EXPECT_LT(done.completed_at - done.submitted_at, 100 * kMillisecond);
     EXPECT_TRUE(transactions.Next() || transactions.Next());
     EXPECT_EQ(cluster.recorder().states_differ, 0u);
   }
@@ -173,7 +173,7 @@ TEST(ReplicaBatch, TheBalancerSeesTheLoadOfTransactions) {
   ASSERT_TRUE(cluster.RunUntil([&] { return cluster.done.contains(op); }));
   std::vector<shard::Load> loads;
   ASSERT_TRUE(shard::DecodeLoads(cluster.done.at(op).reply.value, &loads).ok());
-  EXPECT_GT(loads.at(0).requests, 0u);
+  EXPECT_GT(loads.at(0).requests_per_second, 0u);
 }
 
 TEST(ReplicaBatch, AMalformedBatchIsRefused) {

@@ -69,9 +69,9 @@ TEST(Cleanup, AbandonedLockReservationIsRemoved) {
   waiters.OnResponse(open, wire::Outcome::kLocked);
   waiters.DropExpired();
   EXPECT_EQ(waiters.size(), 1u);
-  EXPECT_TRUE(waiters.ReservedSince().has_value());
+  EXPECT_TRUE(waiters.OldestReservationTime().has_value());
   cluster.Run(kSecond);
-  EXPECT_FALSE(waiters.ReservedSince().has_value());
+  EXPECT_FALSE(waiters.OldestReservationTime().has_value());
   waiters.DropExpired();
   EXPECT_EQ(waiters.size(), 0u);
 }

@@ -24,7 +24,7 @@ TestClusterOptions Six(Nanos lease = 0) {
     service.members = kReplicas;
     service.first_primary = NodeId{1};
     service.failover_after = 300 * kMillisecond;
-    service.all_copies = true;
+    service.requires_all_acks = true;
     service.lease = lease;
     if (model.self > NodeId{3}) {
       node->group = kClusterGroup;
@@ -238,7 +238,7 @@ TEST_F(ConfigGroupTest, ConfigNodesRejectClientWrites) {
   options.adjust_client = [](client::ClientOptions* client) {
     client->nodes = {NodeId{4}};
     client->group = kClusterGroup;
-    client->sessions = false;
+    client->uses_sessions = false;
   };
   TestCluster cluster(options);
   cluster.BootAll();

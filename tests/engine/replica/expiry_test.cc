@@ -25,7 +25,7 @@ Op PutFor(std::uint64_t id, const std::string& key, std::int64_t ms) {
           .op = OpId{id},
           .key = key,
           .value = "v",
-          .end = {.time = ms, .from_now = true}};
+          .expiry = {.time = ms, .from_now = true}};
 }
 
 ReadItem Look(TestCluster& cluster, const std::string& key) {
@@ -72,7 +72,7 @@ TEST_P(Expiry, ValueIsReadableUntilItsTtlExpires) {
                          PutFor(903, "c", 100'000)}});
   cluster.Put("b", "for ever");
   EXPECT_TRUE(Look(cluster, "a").found);
-  EXPECT_GT(Look(cluster, "a").expires, 0);
+  EXPECT_GT(Look(cluster, "a").expires_at_ms, 0);
   cluster.Run(200 * kMillisecond);
   EXPECT_TRUE(Look(cluster, "a").found);
   cluster.Run(200 * kMillisecond);
@@ -218,7 +218,7 @@ TEST_P(Expiry, ValueWhoseTtlIsRenewedInTimeIsNeverMissing) {
   for (std::uint64_t i = 1; i <= 10; ++i) {
     const auto put =
         cluster.Batch({.expects = {}, .ops = {PutFor(900 + i, "a", 50)}});
-    const Nanos end = Look(cluster, "a").expires * kMillisecond;
+    const Nanos end = Look(cluster, "a").expires_at_ms * kMillisecond;
     cluster.Run(end - cluster.runtime(put.node).Wall() - Nanos(i) * kStep);
     const OpId renewal{5000 + i};
     cluster.client().Submit(client::BatchOperation(
@@ -278,7 +278,7 @@ TEST(Expiry, UncommittedExpirationEntriesAreLimited) {
   const NodeId follower{3 - leader.value()};
   cluster.Kill(follower);
   cluster.Run(4 * kSecond);
-  EXPECT_EQ(cluster.node(leader).status()->last.index, written + 4);
+  EXPECT_EQ(cluster.node(leader).status()->last_log.index, written + 4);
   cluster.Boot(follower);
   cluster.Run(5 * kSecond);
   EXPECT_EQ(EndsOn(cluster, leader), 0u);
@@ -356,7 +356,7 @@ TEST(Expiry, NoValueExpiresEarlyOrReappearsAcrossCrashes) {
     };
     TestCluster cluster(options);
     cluster.BootAll();
-    RandomStream random(seed, Purpose("test"));
+    RandomStream random(seed, PurposeId("test"));
     for (std::uint32_t n = 1; n <= 3; ++n) {
       cluster.runtime(NodeId{n}).SetWallOffset(random.Between(-kOff, kOff));
     }

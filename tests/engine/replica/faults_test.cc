@@ -126,7 +126,7 @@ TestClusterOptions Small(const char* model, std::uint32_t nodes,
     node->replication.raft.snapshot_chunk = 200;
   };
   options.adjust_client = [](client::ClientOptions* client) {
-    client->links_duplicate = true;
+    client->network_may_duplicate = true;
   };
   return options;
 }
@@ -135,7 +135,7 @@ TEST(Faults, SingleNodeCompareAndSetChainSurvivesCrashes) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     TestCluster cluster(Small("single", 1, seed));
     cluster.BootAll();
-    RandomStream random(seed, Purpose("test"));
+    RandomStream random(seed, PurposeId("test"));
     Chain chain(&cluster);
     Torture(cluster, random, 1, chain);
     EXPECT_GT(chain.links(), 30u) << seed;
@@ -149,7 +149,7 @@ TEST(Faults, RaftCompareAndSetChainSurvivesCrashes) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     TestCluster cluster(Small("raft", 3, seed));
     cluster.BootAll();
-    RandomStream random(seed, Purpose("test"));
+    RandomStream random(seed, PurposeId("test"));
     Chain chain(&cluster);
     Torture(cluster, random, 3, chain);
     EXPECT_GT(chain.links(), 30u) << seed;

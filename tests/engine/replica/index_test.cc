@@ -41,7 +41,7 @@ class IndexTest : public ::testing::Test {
     txn::EncodeStep(
         {.kind = txn::Step::Kind::kIndex,
          .txns = {},
-         .index = query::EncodeIndexCommand(
+         .index_command = query::EncodeIndexCommand(
              {.kind = kind,
               .spec = {.name = name, .prefix = "k", .field = field}})},
         &step);
@@ -115,10 +115,10 @@ class IndexTest : public ::testing::Test {
         const Slice key = it->key().substr(1);
         if (held.tombstone || !query->keys.Contains(key)) continue;
         const bool wanted =
-            query::Holds(query->select.where, {.key = key,
-                                               .tag = held.tag,
-                                               .is_record = held.is_record,
-                                               .value = held.value});
+            query::Matches(query->select.where, {.key = key,
+                                                 .tag = held.tag,
+                                                 .is_record = held.is_record,
+                                                 .value = held.value});
         const bool found =
             std::binary_search((*keys)->begin(), (*keys)->end(), key);
         EXPECT_TRUE(found || !wanted) << where << ": " << key;
@@ -141,7 +141,7 @@ TEST_F(IndexTest, OnlineBuildStaysConsistentWithConcurrentWrites) {
     ExpectSound();
     const query::IndexResult answer = Order(IndexCommand::Kind::kBuild, "by_f");
     ASSERT_EQ(answer.indexes.size(), 1u);
-    complete = answer.indexes[0].complete != LogIndex{};
+    complete = answer.indexes[0].completed_at != LogIndex{};
   }
   EXPECT_GT(steps, 1);
   for (int i = 0; i < 20; ++i) Change(100);
@@ -196,18 +196,18 @@ TEST_F(IndexTest, IsSkippedIfTooManyMatchesAreOutsideTheQueryRange) {
 
 TEST_F(IndexTest, RejectsInvalidCreateAndDropCommands) {
   using Status = query::IndexResult::Status;
-  EXPECT_EQ(Order(IndexCommand::Kind::kDrop, "by_f").status, Status::kUnknown);
+  EXPECT_EQ(Order(IndexCommand::Kind::kDrop, "by_f").status, Status::kNotFound);
   EXPECT_EQ(Order(IndexCommand::Kind::kCreate, "by_f", "f").status,
             Status::kDone);
   EXPECT_EQ(Order(IndexCommand::Kind::kCreate, "by_f", "f").status,
             Status::kDone);
   EXPECT_EQ(Order(IndexCommand::Kind::kCreate, "by_f", "g").status,
-            Status::kOther);
+            Status::kSpecConflict);
   for (std::size_t i = 1; i < query::kMaxIndexes; ++i) {
     Order(IndexCommand::Kind::kCreate, absl::StrCat("i", i), "f");
   }
   EXPECT_EQ(Order(IndexCommand::Kind::kCreate, "more", "f").status,
-            Status::kTooMany);
+            Status::kTooManyIndexes);
   replica_->Write(OpKind::kTxn, ++seq_, "", "\4 no order");
   EXPECT_EQ(replica_->host.executed.back().second.outcome,
             wire::Outcome::kUnsupported);

@@ -16,7 +16,7 @@ namespace {
 using Numbers = std::vector<std::uint32_t>;
 
 // Transaction n is the n-th oldest, and its attempt has the number 100 + n.
-txn::Age AgeOf(std::uint32_t n) { return {.began = n, .op = OpId{n}}; }
+txn::Age AgeOf(std::uint32_t n) { return {.start_time = n, .op = OpId{n}}; }
 
 void Queue(LockQueue& queue, std::uint32_t n, std::vector<std::string> keys,
            Nanos until = kSecond) {
@@ -26,8 +26,8 @@ void Queue(LockQueue& queue, std::uint32_t n, std::vector<std::string> keys,
 
 Numbers Granted(LockQueue& queue, Nanos now = 0, bool free = true) {
   Numbers granted;
-  for (const auto& waiter :
-       queue.Take(now, [free](const std::string&) { return free; })) {
+  for (const auto& waiter : queue.TakeReadyWaiters(
+           now, [free](const std::string&) { return free; })) {
     if (waiter.granted) granted.push_back(waiter.from.value());
   }
   return granted;
@@ -61,7 +61,8 @@ TEST(LockQueue, TransactionKeepsItsQueuePositionAfterATimeout) {
   LockQueue queue;
   Queue(queue, 1, {"a"}, /*until=*/10);
   Queue(queue, 2, {"a"});
-  const auto refused = queue.Take(10, [](const std::string&) { return false; });
+  const auto refused =
+      queue.TakeReadyWaiters(10, [](const std::string&) { return false; });
   ASSERT_EQ(refused.size(), 1u);
   EXPECT_FALSE(refused[0].granted);
   EXPECT_EQ(Granted(queue, 20), Numbers{});
@@ -76,7 +77,7 @@ TEST(LockQueue, LocksOfAnUnresponsiveClientExpire) {
   Queue(queue, 1, {"a"});
   Queue(queue, 2, {"a"});
   EXPECT_EQ(Granted(queue), Numbers{1});
-  EXPECT_EQ(queue.next_due(), LockQueue::kLease);
+  EXPECT_EQ(queue.next_deadline(), LockQueue::kLease);
   EXPECT_EQ(Granted(queue, LockQueue::kLease), Numbers{2});
   EXPECT_EQ(Granted(queue, 2 * LockQueue::kLease), Numbers{});
   EXPECT_TRUE(queue.empty());
@@ -84,7 +85,7 @@ TEST(LockQueue, LocksOfAnUnresponsiveClientExpire) {
 }
 
 LockQueue::Waiter Arrives(std::uint32_t n, Nanos at) {
-  LockQueue::Waiter waiter{.from = NodeId{n}, .arrived = at};
+  LockQueue::Waiter waiter{.from = NodeId{n}, .arrived_at = at};
   waiter.request.command.op = OpId{n};
   return waiter;
 }
@@ -107,8 +108,10 @@ TEST(LockQueue, SnapshotReadLockWaitsOnlyForEarlierReservations) {
   LockQueue queue;
   const auto is_free = [](const std::string&) { return true; };
   queue.AddPin(Arrives(9, 20), kSecond);
-  EXPECT_TRUE(queue.Take(40, is_free, /*reserved_since=*/10).empty());
-  const auto answers = queue.Take(40, is_free, /*reserved_since=*/30);
+  EXPECT_TRUE(
+      queue.TakeReadyWaiters(40, is_free, /*reserved_since=*/10).empty());
+  const auto answers =
+      queue.TakeReadyWaiters(40, is_free, /*reserved_since=*/30);
   ASSERT_EQ(answers.size(), 1u);
   EXPECT_TRUE(answers[0].granted);
 }
@@ -117,7 +120,7 @@ TEST(LockQueue, SnapshotReadLockWaitsOnlyForEarlierReservations) {
 TEST(LockQueue, TransactionsOverSeveralGroupsNeverDeadlock) {
   constexpr std::uint32_t kTransactions = 12;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    RandomStream random(seed, Purpose("test.lock_queue"));
+    RandomStream random(seed, PurposeId("test.lock_queue"));
     std::array<LockQueue, 3> groups;
     std::vector<std::pair<std::uint32_t, std::size_t>> unsent;
     for (std::uint32_t n = 1; n <= kTransactions; ++n) {

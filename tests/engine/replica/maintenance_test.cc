@@ -28,7 +28,7 @@ class MaintenanceTest : public ::testing::Test {
 
   // With a scrub of about one step a second.
   void Start() {
-    options.scrub = 256 << 10;
+    options.scrub_bytes_per_second = 256 << 10;
     maintenance.Start();
   }
 

@@ -9,12 +9,12 @@ namespace wringer::replica {
 namespace {
 
 using replication::Merge;
-using replication::StoreOp;
+using replication::StoreOpId;
 using replication::StoreReadDone;
 using replication::StoreScanDone;
 using replication::StoreSpace;
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 
 Version V(std::uint64_t time, std::uint32_t node = 1) {
   return {.time = time, .node = NodeId{node}, .op = OpId{time}};
@@ -32,8 +32,8 @@ class MergeApplierTest : public ::testing::Test {
   }
   ~MergeApplierTest() override { node_.Kill(); }
 
-  StoreOp Put(const std::string& key, Version version, const std::string& value,
-              bool tombstone = false) {
+  StoreOpId Put(const std::string& key, Version version,
+                const std::string& value, bool tombstone = false) {
     return Give({.op = next_,
                  .space = StoreSpace::kData,
                  .owner = {},
@@ -42,7 +42,7 @@ class MergeApplierTest : public ::testing::Test {
                  .remove = false});
   }
   // Removes the tombstone of that version.
-  StoreOp Collect(const std::string& key, Version version) {
+  StoreOpId Collect(const std::string& key, Version version) {
     return Give({.op = {},
                  .space = StoreSpace::kData,
                  .owner = {},
@@ -50,25 +50,25 @@ class MergeApplierTest : public ::testing::Test {
                  .value = {version, true, ""},
                  .remove = true});
   }
-  StoreOp Give(Merge merge) {
+  StoreOpId Give(Merge merge) {
     merge.op = next_;
     ++next_;
     applier_.Submit(merge);
     return merge.op;
   }
   void Settle() { node_.Wait(100 * kMillisecond); }
-  std::optional<Versioned> Read(const std::string& key) {
+  std::optional<VersionedValue> Read(const std::string& key) {
     applier_.Submit(replication::StoreRead{.op = next_, .key = key});
     ++next_;
     Settle();
-    return host_.Steps<StoreReadDone>().back().held;
+    return host_.Steps<StoreReadDone>().back().stored_value;
   }
   StoreScanDone Scan(StoreSpace space, NodeId owner, const std::string& from,
                      std::size_t limit) {
     applier_.Submit(replication::StoreScan{.op = next_,
                                            .space = space,
                                            .owner = owner,
-                                           .from = from,
+                                           .start_key = from,
                                            .limit = limit});
     ++next_;
     Settle();
@@ -81,7 +81,7 @@ class MergeApplierTest : public ::testing::Test {
   testing::FakeEngine engine_{&image_};
   RecordingHost host_;
   MergeApplier applier_{options_, node_.env(), &engine_, &host_};
-  StoreOp next_{1};
+  StoreOpId next_{1};
 };
 
 TEST_F(MergeApplierTest, TheGreaterVersionWinsInAnyOrder) {
@@ -98,7 +98,7 @@ TEST_F(MergeApplierTest, AReadIsDroppedAfterItsDeadline) {
   Put("k", V(1), "v");
   Settle();
   applier_.Submit(
-      replication::StoreRead{.op = StoreOp{9}, .key = "k", .deadline = 0});
+      replication::StoreRead{.op = StoreOpId{9}, .key = "k", .deadline = 0});
   Settle();
   ASSERT_EQ(host_.Steps<StoreReadDone>().size(), 1u);
   EXPECT_FALSE(host_.Steps<StoreReadDone>().back().ok);
@@ -113,15 +113,15 @@ TEST_F(MergeApplierTest, ContinuousWritesToAKeyDoNotStarveReads) {
   };
   Put("k", V(time), "v");
   node_.Wait(5 * kMillisecond);
-  applier_.Submit(replication::StoreRead{.op = StoreOp{99}, .key = "k"});
+  applier_.Submit(replication::StoreRead{.op = StoreOpId{99}, .key = "k"});
   Settle();
   ASSERT_EQ(host_.Steps<StoreReadDone>().size(), 1u);
-  EXPECT_EQ(host_.Steps<StoreReadDone>().back().held->version, V(1));
+  EXPECT_EQ(host_.Steps<StoreReadDone>().back().stored_value->version, V(1));
 }
 
 TEST_F(MergeApplierTest, MergeResultReportsTheWinningVersion) {
-  const StoreOp first = Put("k", V(5), "a");
-  const StoreOp second = Put("k", V(3), "b");
+  const StoreOpId first = Put("k", V(5), "a");
+  const StoreOpId second = Put("k", V(3), "b");
   Settle();
   ASSERT_EQ(host_.merged.size(), 2u);
   EXPECT_EQ(host_.merged[0], std::make_pair(first, V(5)));
@@ -173,9 +173,9 @@ TEST_F(MergeApplierTest, PurgeDoesNotRemoveANewerVersion) {
 // A scan finds a deletion whose time is over. Before it is removed, a write
 // that did not know of the deletion joins it.
 TEST_F(MergeApplierTest, PurgeKeepsAConcurrentValue) {
-  const Versioned deletion =
+  const VersionedValue deletion =
       replication::ApplyWrite({}, {V(5), /*tombstone=*/true, ""}, false);
-  const auto give = [this](const Versioned& value, bool remove) {
+  const auto give = [this](const VersionedValue& value, bool remove) {
     Give({.op = {},
           .space = StoreSpace::kData,
           .owner = {},
@@ -300,9 +300,9 @@ TEST_F(MergeApplierTest, QueuedScansDoNotStarveReads) {
   Settle();
   for (std::size_t i = 0; i < kScans; ++i) {
     applier_.Submit(replication::StoreScan{
-        .op = StoreOp{i + 1}, .owner = {}, .from = "", .limit = 1});
+        .op = StoreOpId{i + 1}, .owner = {}, .start_key = "", .limit = 1});
   }
-  applier_.Submit(replication::StoreRead{.op = StoreOp{99}, .key = "k"});
+  applier_.Submit(replication::StoreRead{.op = StoreOpId{99}, .key = "k"});
   Settle();
   ASSERT_EQ(host_.steps.size(), kScans + 1);
   EXPECT_TRUE(std::holds_alternative<StoreScanDone>(host_.steps.back()));
@@ -310,10 +310,10 @@ TEST_F(MergeApplierTest, QueuedScansDoNotStarveReads) {
 
 TEST_F(MergeApplierTest, MergeFailsOnAFullDiskAndSucceedsOnRetry) {
   engine_.apply_status = absl::ResourceExhaustedError("full");
-  const StoreOp op = Put("k", V(1), "v");
+  const StoreOpId op = Put("k", V(1), "v");
   Settle();
   EXPECT_TRUE(host_.merged.empty());
-  EXPECT_EQ(host_.failed, std::vector<StoreOp>{op});
+  EXPECT_EQ(host_.failed, std::vector<StoreOpId>{op});
   EXPECT_TRUE(host_.halted.ok());
   engine_.apply_status = absl::OkStatus();
   Put("k", V(1), "v");

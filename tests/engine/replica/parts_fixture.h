@@ -23,9 +23,9 @@ namespace wringer::replica {
 // unless the test sets a limit.
 class FakeLog : public log_store::LogStore {
  public:
-  absl::StatusOr<log_store::Recovery> Open(
+  absl::StatusOr<log_store::RecoveryResult> Open(
       log_store::LogStoreListener*) override {
-    return log_store::Recovery{};
+    return log_store::RecoveryResult{};
   }
   void SubmitAppend(std::vector<replication::LogEntry>&& entries) override {
     for (auto& entry : entries) entries_.push_back(std::move(entry));
@@ -49,11 +49,11 @@ class FakeLog : public log_store::LogStore {
     if (index < base_.index || index > last().index) return Term{};
     return entries_[index - base_.index - 1].term;
   }
-  log_store::DurableMark durable() const override {
+  log_store::DurablePoint durable() const override {
     return {.log = std::min(last(), durable_to.value_or(last())), .meta = {}};
   }
   LogPosition written() const override { return last(); }
-  LogPosition proven() const override { return last(); }
+  LogPosition loss_detectable_upto() const override { return last(); }
   std::uint64_t bytes_written() const override { return padded_bytes; }
   std::uint64_t BytesAfter(LogIndex index) const override {
     std::uint64_t bytes = 0;
@@ -72,7 +72,7 @@ class FakeLog : public log_store::LogStore {
     }
     return absl::OkStatus();
   }
-  bool Cached(LogIndex, LogIndex) const override { return true; }
+  bool IsCached(LogIndex, LogIndex) const override { return true; }
 
   const std::vector<replication::LogEntry>& entries() const { return entries_; }
 
@@ -89,7 +89,7 @@ class RecordingHost : public Host {
   void Step(replication::InputBody body) override {
     steps.push_back(std::move(body));
   }
-  bool Awaited(LogPosition) const override { return awaited; }
+  bool IsAwaited(LogPosition) const override { return awaited; }
   void OnExecuted(const replication::LogEntry& entry,
                   const session::Result& result) override {
     executed.emplace_back(entry.index, result);
@@ -108,24 +108,26 @@ class RecordingHost : public Host {
     installed.emplace_back(at, ok);
   }
   void OnRead(replication::Ticket, absl::StatusOr<ReadResult>) override {}
-  void OnMerged(replication::StoreOp op,
+  void OnMerged(replication::StoreOpId op,
                 const replication::Version& winner) override {
     merged.emplace_back(op, winner);
   }
   bool WatchesStore() const override { return true; }
   void OnStoreChanged(Slice stored_key,
-                      const replication::Versioned* held) override {
+                      const replication::VersionedValue* held) override {
     const replication::Version version =
         held == nullptr ? replication::Version{} : held->version;
     stored[std::string(stored_key)] = version;
     changes.push_back(version);
   }
-  void OnStoreRead(Slice key, const replication::Versioned*) override {
+  void OnStoreRead(Slice key, const replication::VersionedValue*) override {
     looked_at.emplace_back(key);
   }
-  void OnMergeFailed(replication::StoreOp op) override { failed.push_back(op); }
+  void OnMergeFailed(replication::StoreOpId op) override {
+    failed.push_back(op);
+  }
   void Halt(const absl::Status& why) override { halted = why; }
-  void OnStateFailed(const absl::Status& why) override { halted = why; }
+  void OnStorageEngineFailed(const absl::Status& why) override { halted = why; }
 
   // The inputs of one kind, in order.
   template <typename T>
@@ -145,12 +147,12 @@ class RecordingHost : public Host {
   int scrubbed = 0;  // steps
   std::vector<LogPosition> installing;
   std::vector<std::pair<LogPosition, bool>> installed;
-  std::vector<std::pair<replication::StoreOp, replication::Version>> merged;
+  std::vector<std::pair<replication::StoreOpId, replication::Version>> merged;
   // The contents that the store has reported; no version: removed.
   std::map<std::string, replication::Version> stored;
   std::vector<replication::Version> changes;  // of all keys, in order
   std::vector<std::string> looked_at;
-  std::vector<replication::StoreOp> failed;
+  std::vector<replication::StoreOpId> failed;
   absl::Status halted;
 };
 

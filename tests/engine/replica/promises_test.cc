@@ -7,14 +7,14 @@ namespace {
 
 using replication::Reply;
 using replication::Send;
-using replication::StoreOp;
+using replication::StoreOpId;
 
 // A log that only says what is written and durable.
 class MarksOnly : public log_store::LogStore {
  public:
-  absl::StatusOr<log_store::Recovery> Open(
+  absl::StatusOr<log_store::RecoveryResult> Open(
       log_store::LogStoreListener*) override {
-    return log_store::Recovery{};
+    return log_store::RecoveryResult{};
   }
   void SubmitAppend(std::vector<replication::LogEntry>&&) override {}
   void SubmitTruncateSuffix(LogIndex) override {}
@@ -25,20 +25,20 @@ class MarksOnly : public log_store::LogStore {
   LogPosition base() const override { return base_; }
   LogPosition last() const override { return {term_, LogIndex{100}}; }
   Term TermAt(LogIndex) const override { return term_; }
-  log_store::DurableMark durable() const override { return mark_; }
+  log_store::DurablePoint durable() const override { return mark_; }
   LogPosition written() const override { return std::max(written_, mark_.log); }
-  LogPosition proven() const override { return mark_.log; }
+  LogPosition loss_detectable_upto() const override { return mark_.log; }
   std::uint64_t bytes_written() const override { return 0; }
   std::uint64_t BytesAfter(LogIndex) const override { return 0; }
   absl::Status ReadEntries(LogIndex, LogIndex, std::size_t,
                            std::vector<replication::LogEntry>*) override {
     return absl::OkStatus();
   }
-  bool Cached(LogIndex, LogIndex) const override { return true; }
+  bool IsCached(LogIndex, LogIndex) const override { return true; }
 
   LogPosition base_;
   Term term_{1};
-  log_store::DurableMark mark_;
+  log_store::DurablePoint mark_;
   LogPosition written_;
 };
 
@@ -49,7 +49,7 @@ class PromisesTest : public ::testing::Test {
     Send& send = std::get<Send>(output);
     send.to = NodeId{to};
     send.promise = promise;
-    return promises_.Offer(output);
+    return promises_.ClassifyAndHold(output);
   }
   static replication::Promise Log(std::uint64_t index, std::uint64_t term = 1) {
     return {.log = {Term{term}, LogIndex{index}}, .meta = {}, .merge = {}};
@@ -84,7 +84,7 @@ TEST_F(PromisesTest, MessageIsHeldUntilItsLogEntryIsDurable) {
   EXPECT_EQ(Leaving(), Ids{});
   Durable(5);
   EXPECT_EQ(Leaving(), Ids{1});
-  EXPECT_EQ(promises_.held(), 0u);
+  EXPECT_EQ(promises_.held_count(), 0u);
 }
 
 TEST_F(PromisesTest, PageCacheLevelMessageWaitsForTheWriteNotTheSync) {
@@ -120,19 +120,19 @@ TEST_F(PromisesTest, HeldMessagesAreReleasedInLogOrder) {
 TEST_F(PromisesTest, MessageIsHeldUntilLogHardStateAndMergeAreDurable) {
   replication::Promise all = Log(2);
   all.meta = MetaVersion{4};
-  all.merge = StoreOp{9};
-  promises_.OnMergeStarted(StoreOp{9});
+  all.merge = StoreOpId{9};
+  promises_.OnMergeStarted(StoreOpId{9});
   Offer(1, all);
   Durable(2);
   EXPECT_EQ(Leaving(), Ids{});
   Durable(2, 4);
   EXPECT_EQ(Leaving(), Ids{});
-  promises_.OnMerged(StoreOp{9});
+  promises_.OnMerged(StoreOpId{9});
   EXPECT_EQ(Leaving(), Ids{1});
 }
 
 TEST_F(PromisesTest, CompletedMergeDoesNotDelayAMessage) {
-  EXPECT_EQ(Offer(1, {.log = {}, .meta = {}, .merge = StoreOp{3}}),
+  EXPECT_EQ(Offer(1, {.log = {}, .meta = {}, .merge = StoreOpId{3}}),
             Promises::Disposition::kSend);
 }
 
@@ -160,11 +160,11 @@ TEST_F(PromisesTest, CheckpointedEntriesCountAsDurableInAnyTerm) {
 }
 
 TEST_F(PromisesTest, FailedMergeFailsTheMessagesWaitingForIt) {
-  promises_.OnMergeStarted(StoreOp{1});
-  Offer(1, {.log = {}, .meta = {}, .merge = StoreOp{1}});
-  promises_.OnMergeFailed(StoreOp{1}, &broken_);
+  promises_.OnMergeStarted(StoreOpId{1});
+  Offer(1, {.log = {}, .meta = {}, .merge = StoreOpId{1}});
+  promises_.OnMergeFailed(StoreOpId{1}, &broken_);
   EXPECT_EQ(broken_.size(), 1u);
-  EXPECT_EQ(promises_.held(), 0u);
+  EXPECT_EQ(promises_.held_count(), 0u);
 }
 
 }  // namespace

@@ -56,7 +56,7 @@ TEST(Purge, DeletedAndExpiredKeysAreDroppedOnAllReplicas) {
       batch.ops.push_back({.kind = Op::Kind::kPutWithExpiry,
                            .op = OpId{900 + i},
                            .key = absl::StrCat("k", i),
-                           .end = {.time = 10, .from_now = true}});
+                           .expiry = {.time = 10, .from_now = true}});
     }
     cluster.Batch(batch);
     cluster.Put("stays", "v");
@@ -101,7 +101,7 @@ TEST(Purge, NoValueIsLostOrResurrectedAcrossCrashes) {
     options.seed = seed;
     TestCluster cluster(options);
     cluster.BootAll();
-    RandomStream random(seed, Purpose("test"));
+    RandomStream random(seed, PurposeId("test"));
     std::map<std::string, std::string> model;
     NodeId down;
     for (int i = 1; i <= 300; ++i) {
@@ -164,10 +164,10 @@ TEST(Purge, ShardCopyThatMissedAPurgedDeletionIsDiscarded) {
   }
   Change grant{
       .kind = Change::Kind::kGrant, .keys = {}, .epoch = ShardEpoch{2}};
-  grant.contents.Add("k0", false, OpId{7}, "v", false);
+  grant.summary.Add("k0", false, OpId{7}, "v", false);
   EXPECT_EQ(execute(import).first, Status::kDone);
-  EXPECT_EQ(execute(grant), std::pair(Status::kContentsDiffer, true));
-  EXPECT_EQ(execute(grant), std::pair(Status::kContentsDiffer, false));
+  EXPECT_EQ(execute(grant), std::pair(Status::kSummaryMismatch, true));
+  EXPECT_EQ(execute(grant), std::pair(Status::kSummaryMismatch, false));
   import.term = Term{2};
   import.records.resize(1);
   EXPECT_EQ(execute(import).first, Status::kDone);

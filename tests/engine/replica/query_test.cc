@@ -21,7 +21,7 @@ class Asker final : private client::GroupAccess {
   absl::StatusOr<query::QueryResult> Ask(Slice text) {
     client::QueryRunner runner(
         *query::Parse(text),
-        {.level = {wire::ReadLevelKind::kStrong, 0}, .examine = examine_},
+        {.level = {wire::ReadLevelKind::kStrong, 0}, .max_examined = examine_},
         cluster_->client_env(), this);
     std::optional<absl::StatusOr<query::QueryResult>> answer;
     runner.Start(kOp,
@@ -121,7 +121,7 @@ TEST(Query, DescendingScanWithLimitReadsOnlyTheLastRows) {
         if (next % 100 == 98) --next;
         EXPECT_EQ(row.key, KeyOf(next--));
       }
-      EXPECT_EQ(answer->next, answer->rows.back().key);
+      EXPECT_EQ(answer->continue_after, answer->rows.back().key);
       EXPECT_LE(answer->examined, 12u);
     }
   }
@@ -141,8 +141,8 @@ TEST(Query, AllPagesReadTheSameSnapshot) {
   const auto answer = asker.Ask("sum value k*");
   ASSERT_TRUE(answer.ok()) << answer.status();
   EXPECT_EQ(pages, 4);
-  EXPECT_EQ(answer->totals[0].sum, query::Number(99 * 100 / 2));
-  EXPECT_EQ(answer->totals[0].count, 100u);
+  EXPECT_EQ(answer->aggregates[0].sum, query::Number(99 * 100 / 2));
+  EXPECT_EQ(answer->aggregates[0].count, 100u);
 }
 
 // SQLite cannot reuse its write-ahead log while a read view is open.
@@ -155,10 +155,10 @@ TEST(Query, ReadViewIsReleasedAfterTheLastPage) {
   page.keys = {{"k", "l"}};
   page.select.verb = query::Verb::kScan;
   page.select.limit = 10;
-  page.within = 60 * kSecond;
+  page.time_limit = 60 * kSecond;
   const auto ask = [&](LogPosition at, std::uint32_t examine) {
-    page.at = at;
-    page.examine = examine;
+    page.read_position = at;
+    page.max_examined = examine;
     std::string bytes;
     query::EncodePage(page, &bytes);
     const OpId op = cluster.Start(wire::OpKind::kQuery, "", bytes);
@@ -166,22 +166,22 @@ TEST(Query, ReadViewIsReleasedAfterTheLastPage) {
     const wire::ClientReply reply = cluster.done.at(op).reply;
     query::PageResult result;
     EXPECT_TRUE(query::DecodePageResult(reply.value, &result).ok());
-    page.at = reply.position;
+    page.read_position = reply.position;
     return result.status;
   };
   // The first page has enough rows. Without the write, the newest state would
   // still be the one that was read.
   ASSERT_EQ(ask({}, 50), Status::kDone);
   cluster.Put("a", "1");
-  EXPECT_EQ(ask(page.at, 50), Status::kViewExpired);
+  EXPECT_EQ(ask(page.read_position, 50), Status::kViewExpired);
 
   // Two queries share a view, and each has enough rows after its second page.
   ASSERT_EQ(ask({}, 5), Status::kDone);
   ASSERT_EQ(ask({}, 5), Status::kDone);
   cluster.Put("a", "2");
-  EXPECT_EQ(ask(page.at, 50), Status::kDone);
-  EXPECT_EQ(ask(page.at, 50), Status::kDone);
-  EXPECT_EQ(ask(page.at, 50), Status::kViewExpired);
+  EXPECT_EQ(ask(page.read_position, 50), Status::kDone);
+  EXPECT_EQ(ask(page.read_position, 50), Status::kDone);
+  EXPECT_EQ(ask(page.read_position, 50), Status::kViewExpired);
 }
 
 // The state is kept by the replica that answered, and dies with it.
@@ -204,7 +204,7 @@ TEST(Query, RestartsWhenItsReplicaCrashes) {
   const auto answer = asker.Ask("sum value k*");
   ASSERT_TRUE(answer.ok()) << answer.status();
   EXPECT_GT(pages, 4);
-  EXPECT_EQ(answer->totals[0].sum, query::Number(99 * 100 / 2 + 1000));
+  EXPECT_EQ(answer->aggregates[0].sum, query::Number(99 * 100 / 2 + 1000));
 }
 
 TEST(Query, FailsWhenItsDeadlineIsExceeded) {

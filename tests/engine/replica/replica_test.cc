@@ -74,7 +74,7 @@ TEST(Replica, AcknowledgesWritesOnlyAfterTheyAreDurable) {
   TestCluster cluster({});
   cluster.BootAll();
   std::uint64_t early = 0;
-  cluster.recorder().on_promise = [&](const PromisingMessageSent& sent) {
+  cluster.recorder().on_promise = [&](const PromiseSent& sent) {
     const ReplicaView view = cluster.node(sent.node).Inspect();
     if (view.durable.log.index < sent.promise->log.index) ++early;
   };
@@ -105,12 +105,12 @@ TEST(Replica, PlantedBugThatAcksBeforeSyncLosesAWrite) {
   TestCluster cluster({});
   cluster.BootAll();
   cluster.Put("k", "durable");
-  cluster.disk(kN1).SetSlow(1'000'000);  // percent
+  cluster.disk(kN1).SetSlowdown(1'000'000);  // percent
   cluster.world().mutant_on[std::size_t(Mutant::kSingleCountsUnsyncedSelf)] =
       true;
   ASSERT_EQ(cluster.Put("k", "lost").op_outcome, OpOutcome::kOk);
   cluster.PowerLoss(kN1);
-  cluster.disk(kN1).SetSlow(100);
+  cluster.disk(kN1).SetSlowdown(100);
   cluster.Boot(kN1);
   cluster.Run(1 * kSecond);
   EXPECT_EQ(cluster.Get("k").reply.value, "durable");
@@ -238,9 +238,9 @@ TEST(Replica, CountsAndDropsMalformedAndMisaddressedFrames) {
   bus.Send(kN1, malformed);
   cluster.Run(100 * kMillisecond);
   const node::NodeCounters& counters = cluster.process(kN1).counters();
-  EXPECT_EQ(counters.corrupt, 1u);
-  EXPECT_EQ(counters.other_cluster, 1u);
-  EXPECT_EQ(counters.unknown_group, 1u);
+  EXPECT_EQ(counters.corrupt_frames, 1u);
+  EXPECT_EQ(counters.wrong_cluster_frames, 1u);
+  EXPECT_EQ(counters.unknown_group_frames, 1u);
   EXPECT_EQ(cluster.node(kN1).counters().frames_malformed, 1u);
 }
 

@@ -41,13 +41,15 @@ class PendingWriteTest : public ::testing::Test {
 TEST_F(PendingWriteTest, OnlyARetryInTheSameTermAttachesToAPendingRequest) {
   wire::ClientRequest retry;
   retry.attempt = 2;
-  EXPECT_FALSE(answers_.Join(NodeId{9}, retry, kWrite.term.next()));
-  EXPECT_FALSE(answers_.Join(NodeId{8}, retry, kWrite.term));
-  EXPECT_TRUE(answers_.Join(NodeId{9}, retry, kWrite.term));
-  EXPECT_FALSE(answers_.Join(NodeId{9}, retry, kWrite.term));  // a duplicate
+  EXPECT_FALSE(
+      answers_.JoinEarlierAttempt(NodeId{9}, retry, kWrite.term.next()));
+  EXPECT_FALSE(answers_.JoinEarlierAttempt(NodeId{8}, retry, kWrite.term));
+  EXPECT_TRUE(answers_.JoinEarlierAttempt(NodeId{9}, retry, kWrite.term));
+  EXPECT_FALSE(answers_.JoinEarlierAttempt(NodeId{9}, retry,
+                                           kWrite.term));  // a duplicate
   retry.attempt = 3;
   ++retry.command.seq;
-  EXPECT_FALSE(answers_.Join(NodeId{9}, retry, kWrite.term));
+  EXPECT_FALSE(answers_.JoinEarlierAttempt(NodeId{9}, retry, kWrite.term));
 }
 
 TEST_F(PendingWriteTest, ResultIsKeptUntilTheResponseIsSent) {

@@ -28,7 +28,7 @@ TestCluster::TestCluster(TestClusterOptions options)
     auto disk = sim::MakeDiskOptions("ext4-ordered", "nvme-datacenter");
     WR_CHECK(disk.ok());
     disk->seed = options_.seed;
-    disk->disk = id.value();
+    disk->disk_id = id.value();
     server.disk = sim::MakeDisk(&world_, *disk);
     server.runtime = std::make_unique<sim::NodeRuntime>(&world_, id);
   }
@@ -62,7 +62,7 @@ ReplicaOptions TestCluster::OptionsOf(NodeId id) const {
   }
   // With equal keys the nodes would choose equal election timeouts.
   options.replication.random_key =
-      RandomKey(options_.seed, Purpose("test.replica"), id.value());
+      RandomKey(options_.seed, PurposeId("test.replica"), id.value());
   options.replication.bootstrap = !servers_.at(id).booted_before;
   options.log.directory = "/log";
   options.engine.directory = "/engine";
@@ -146,13 +146,13 @@ void TestCluster::StartClient() {
   const ReplicaOptions node = OptionsOf(NodeId{1});
   const auto capabilities = replication::ModelCapabilities(node.replication);
   WR_CHECK(capabilities.ok());
-  write_level_ = capabilities->default_write;
+  write_level_ = capabilities->default_write_level;
   client::ClientOptions options;
   options.cluster = 42;
   options.nodes = node.replication.members;
-  options.register_level = write_level_;
+  options.session_open_level = write_level_;
   options.leaderless = !capabilities->has_leader;
-  options.sessions = capabilities->has_log;
+  options.uses_sessions = capabilities->has_log;
   options_.adjust_client(&options);
   client_ = std::make_unique<client::Client>(options, &client_env_, this);
   client_->Start();

@@ -47,7 +47,7 @@ class Recorder : public ReplicaObserver {
   void OnServing(const ReplicaView& view) override {
     served.push_back(view.id);
   }
-  void OnPromise(const PromisingMessageSent& sent) override {
+  void OnPromise(const PromiseSent& sent) override {
     promises.push_back({sent.node, sent.is_reply, *sent.promise});
     if (on_promise) on_promise(sent);
   }
@@ -59,7 +59,9 @@ class Recorder : public ReplicaObserver {
     if (it->second.payload_hash != applied.payload_hash) ++payloads_differ;
     if (it->second.state_digest != applied.state_digest) ++states_differ;
   }
-  void OnRole(const RoleChanged& change) override { roles.push_back(change); }
+  void OnRoleChanged(const RoleChanged& change) override {
+    roles.push_back(change);
+  }
   void OnHalted(const ReplicaHalted& halt) override { halts.push_back(halt); }
 
   struct Sent {
@@ -75,7 +77,7 @@ class Recorder : public ReplicaObserver {
   std::map<LogIndex, EntryApplied> by_index;
   std::uint64_t payloads_differ = 0;
   std::uint64_t states_differ = 0;
-  std::function<void(const PromisingMessageSent&)> on_promise;
+  std::function<void(const PromiseSent&)> on_promise;
 };
 
 class TestCluster : public client::CompletionSink {

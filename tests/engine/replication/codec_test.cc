@@ -80,11 +80,11 @@ TEST(RaftCodec, EveryMessageTypeRoundTrips) {
 
 TEST(QuorumCodec, EveryMessageTypeRoundTrips) {
   using quorum::Message;
-  const Versioned value{.version = {.time = std::uint64_t{1} << 60,
-                                    .node = NodeId{3},
-                                    .op = OpId{99}},
-                        .tombstone = false,
-                        .value = "value"};
+  const VersionedValue value{.version = {.time = std::uint64_t{1} << 60,
+                                         .node = NodeId{3},
+                                         .op = OpId{99}},
+                             .tombstone = false,
+                             .value = "value"};
   const std::vector<quorum::Item> items = {{"key", value}, {"kez", {}}};
   ExpectExact(Message{quorum::WriteRequest{17, "key", value}});
   ExpectExact(Message{quorum::WriteAck{17}});

@@ -29,13 +29,13 @@ class Regions {
              bool tombstone = false) {
     const NodeId node(static_cast<std::uint32_t>(region + 1));
     ++time_;
-    Versioned next{{time_, node, OpId(time_)}, tombstone, value};
+    VersionedValue next{{time_, node, OpId(time_)}, tombstone, value};
     stores_[region] = ApplyWrite(stores_[region], next, typed_);
   }
   void Send(std::size_t from, std::size_t to) {
     if (!stores_[from]) return;
-    stores_[to] =
-        stores_[to] ? Join(*stores_[to], *stores_[from]) : *stores_[from];
+    stores_[to] = stores_[to] ? MergeVersioned(*stores_[to], *stores_[from])
+                              : *stores_[from];
   }
   void MeetAll() {
     for (std::size_t round = 0; round < 2; ++round) {
@@ -44,13 +44,15 @@ class Regions {
       }
     }
   }
-  const Versioned& At(std::size_t region) const { return *stores_[region]; }
+  const VersionedValue& At(std::size_t region) const {
+    return *stores_[region];
+  }
   std::string Read(std::size_t region) const {
     return At(region).tombstone ? "deleted" : At(region).value;
   }
 
  private:
-  std::vector<std::optional<Versioned>> stores_;
+  std::vector<std::optional<VersionedValue>> stores_;
   const bool typed_;
   std::uint64_t time_ = 0;
 };
@@ -65,10 +67,10 @@ txn::Op OfSet(txn::Op::Kind kind, const std::string& element) {
 TEST(DottedVersions, IncrementAddsToACounter) {
   txn::OpResult result;
   EXPECT_EQ(ApplyCrdtChange({}, Add(2), &result), "2");
-  const Versioned five{{1, NodeId(1), OpId(1)}, false, "5"};
+  const VersionedValue five{{1, NodeId(1), OpId(1)}, false, "5"};
   EXPECT_EQ(ApplyCrdtChange(five, Add(-7), &result), "-2");
   EXPECT_EQ(result.number, -2);
-  const Versioned deleted{{1, NodeId(1), OpId(1)}, true, ""};
+  const VersionedValue deleted{{1, NodeId(1), OpId(1)}, true, ""};
   EXPECT_EQ(ApplyCrdtChange(deleted, Add(1), &result), "1");
 }
 
@@ -77,7 +79,7 @@ TEST(DottedVersions, SetOperationsAddAndRemoveElements) {
   txn::OpResult result;
   EXPECT_EQ(ApplyCrdtChange({}, OfSet(Kind::kSetFields, "b"), &result), "{b}");
   EXPECT_EQ(result.number, 1);
-  const Versioned held{{1, NodeId(1), OpId(1)}, false, "{a,b}"};
+  const VersionedValue held{{1, NodeId(1), OpId(1)}, false, "{a,b}"};
   EXPECT_EQ(ApplyCrdtChange(held, OfSet(Kind::kDropFields, "a"), &result),
             "{b}");
   EXPECT_EQ(ApplyCrdtChange(held, OfSet(Kind::kSetFields, "c"), &result),
@@ -86,7 +88,7 @@ TEST(DottedVersions, SetOperationsAddAndRemoveElements) {
 
 TEST(DottedVersions, WrongTypeAndOverflowAreRejected) {
   using Status = txn::OpResult::Status;
-  const Versioned text{{1, NodeId(1), OpId(1)}, false, "hello"};
+  const VersionedValue text{{1, NodeId(1), OpId(1)}, false, "hello"};
   txn::OpResult result;
   EXPECT_EQ(ApplyCrdtChange(text, Add(1), &result), std::nullopt);
   EXPECT_EQ(result.status, Status::kNotANumber);
@@ -95,7 +97,8 @@ TEST(DottedVersions, WrongTypeAndOverflowAreRejected) {
       ApplyCrdtChange(text, OfSet(txn::Op::Kind::kSetFields, "a"), &result),
       std::nullopt);
   EXPECT_EQ(result.status, Status::kWrongType);
-  const Versioned large{{1, NodeId(1), OpId(1)}, false, "999999999999999999"};
+  const VersionedValue large{
+      {1, NodeId(1), OpId(1)}, false, "999999999999999999"};
   EXPECT_EQ(ApplyCrdtChange(large, Add(1), &result), std::nullopt);
   EXPECT_EQ(result.status, Status::kOverflow);
 }
@@ -214,7 +217,7 @@ TEST(DottedVersions, NonSetValueInBracesIsStoredVerbatim) {
   }
 }
 
-// Takes minutes if Join compares every part with every other part.
+// Takes minutes if MergeVersioned compares every part with every other part.
 TEST(DottedVersions, LargeSetsAreMergedQuickly) {
   std::string elements;
   for (int i = 100'000; i < 300'000; ++i) absl::StrAppend(&elements, i, ",");
@@ -227,14 +230,15 @@ TEST(DottedVersions, LargeSetsAreMergedQuickly) {
 }
 
 TEST(DottedVersions, SetAddFromANodeWithALaggingClockIsKept) {
-  const auto write = [](const std::optional<Versioned>& held,
+  const auto write = [](const std::optional<VersionedValue>& held,
                         std::uint64_t time, std::uint32_t node,
                         const char* value) {
     return ApplyWrite(held, {{time, NodeId(node), OpId(time)}, false, value},
                       /*typed=*/true);
   };
-  const Versioned both = write(write({}, 9, 1, "{a}"), 2, 2, "{a,b}");
-  EXPECT_EQ(Join(both, write(both, 1, 3, "{a,b,c}")).value, "{a,b,c}");
+  const VersionedValue both = write(write({}, 9, 1, "{a}"), 2, 2, "{a,b}");
+  EXPECT_EQ(MergeVersioned(both, write(both, 1, 3, "{a,b,c}")).value,
+            "{a,b,c}");
 }
 
 // What was added concurrently survives a deletion.
@@ -255,7 +259,7 @@ TEST(DottedVersions, DeleteKeepsConcurrentSetAdds) {
 // added, and all regions must agree, whatever order the copies meet in.
 TEST(DottedVersions, RandomCounterUpdatesAreAppliedExactlyOnce) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    RandomStream random(seed, Purpose("dotted_test"));
+    RandomStream random(seed, PurposeId("dotted_test"));
     Regions regions(3);
     std::int64_t expected = 0;
     regions.Write(0, "0");
@@ -281,7 +285,7 @@ TEST(DottedVersions, RandomCounterUpdatesAreAppliedExactlyOnce) {
 
 TEST(DottedVersions, MergeIsCommutativeAssociativeAndIdempotent) {
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
-    RandomStream random(seed, Purpose("dotted_test.order"));
+    RandomStream random(seed, PurposeId("dotted_test.order"));
     Regions regions(3);
     const Strings values = {"x", "{a}", "{a,b}", "{b}", "3", "12", "y"};
     for (int step = 0; step < 12; ++step) {
@@ -292,12 +296,15 @@ TEST(DottedVersions, MergeIsCommutativeAssociativeAndIdempotent) {
       regions.Send(region, random.Below(3));
     }
     for (std::size_t i = 0; i < 3; ++i) regions.Write(i, "{c}");
-    const Versioned& a = regions.At(0);
-    const Versioned& b = regions.At(1);
-    const Versioned& c = regions.At(2);
-    ASSERT_EQ(Join(a, b), Join(b, a)) << "seed " << seed;
-    ASSERT_EQ(Join(Join(a, b), c), Join(a, Join(b, c))) << "seed " << seed;
-    ASSERT_EQ(Join(Join(a, b), b), Join(a, b)) << "seed " << seed;
+    const VersionedValue& a = regions.At(0);
+    const VersionedValue& b = regions.At(1);
+    const VersionedValue& c = regions.At(2);
+    ASSERT_EQ(MergeVersioned(a, b), MergeVersioned(b, a)) << "seed " << seed;
+    ASSERT_EQ(MergeVersioned(MergeVersioned(a, b), c),
+              MergeVersioned(a, MergeVersioned(b, c)))
+        << "seed " << seed;
+    ASSERT_EQ(MergeVersioned(MergeVersioned(a, b), b), MergeVersioned(a, b))
+        << "seed " << seed;
   }
 }
 

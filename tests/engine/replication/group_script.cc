@@ -206,7 +206,7 @@ bool GroupScript::RunLife(const Words& words, std::string* /*out*/) {
 
 std::string GroupScript::Order(NodeId id, const InputBody& order) {
   group_->Give(id, order);
-  const Slice refused = group_->model(id).status().refused;
+  const Slice refused = group_->model(id).status().refusal_reason;
   return refused.empty()
              ? ""
              : absl::StrCat("refused: ", NodeName(id), " ", refused, "\n");
@@ -231,14 +231,15 @@ bool GroupScript::RunInput(const Words& words, std::string* out) {
     group_->Propose(id, words.at(2),
                     words.size() > 3
                         ? ParseWriteLevel(words[3])
-                        : group_->model(id).capabilities().default_write);
+                        : group_->model(id).capabilities().default_write_level);
   } else if (verb == "read") {
     const LogIndex token(words.size() > 3 ? Number(words[3]) : 0);
     group_->Read(Node(words, 1), ParseReadLevel(words.at(2)), token);
   } else if (verb == "transfer") {
     *out += Order(Node(words, 1), TransferLeadership{Node(words, 2)});
   } else if (verb == "promote") {
-    *out += Order(Node(words, 1), ConfigChanged{.view = {}, .manual = true});
+    *out += Order(Node(words, 1),
+                  ConfigChanged{.view = {}, .is_manual_promotion = true});
   } else if (verb == "change") {
     ChangeMembers change;
     for (std::size_t i = 2; i < words.size(); ++i) {

@@ -39,7 +39,7 @@ class LeaderlessTest : public ::testing::Test {
     Start start;
     start.incarnation = Incarnation{life_};
     start.entropy = life_;
-    start.log.blank = blank_;
+    start.log.promises_unknown = blank_;
     Ready ready = Give(start);
     if (ready.meta) Give(Durable{.log = {}, .meta = ready.meta->version});
     return ready;
@@ -81,7 +81,7 @@ class LeaderlessTest : public ::testing::Test {
     submit.request.read_level = {level, 0};
     return Give(submit);
   }
-  static Versioned Value(std::uint64_t time) {
+  static VersionedValue Value(std::uint64_t time) {
     return {{time, NodeId{2}, OpId{time}}, false, "v"};
   }
   // n1 holds nothing, n2 holds `time`. Both answer the reads in `asked`.
@@ -119,7 +119,7 @@ class LeaderlessTest : public ::testing::Test {
 
   // Answers the scan in `asked` with two large items.
   Ready LargePage(const Ready& asked, bool more) {
-    Versioned large = Value(1);
+    VersionedValue large = Value(1);
     large.value.assign(600 << 10, 'v');
     return Give(StoreScanDone{.op = asked.store_scans.at(0).op,
                               .items = {{"a", large}, {"b", large}},
@@ -139,12 +139,12 @@ class LeaderlessTest : public ::testing::Test {
 };
 
 TEST_F(LeaderlessTest, HintScanIsNotRestartedWhileInProgress) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   EXPECT_EQ(HintScans(100 * kHintReplay).size(), 2u);  // for n2 and n3
 }
 
 TEST_F(LeaderlessTest, FailedHintScanIsRetried) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   for (const StoreScan& scan : HintScans(kHintReplay)) {
     Give(StoreScanDone{.op = scan.op, .items = {}, .ok = false});
   }
@@ -152,7 +152,7 @@ TEST_F(LeaderlessTest, FailedHintScanIsRetried) {
 }
 
 TEST_F(LeaderlessTest, DuplicateRebuildRequestStartsNoSecondScan) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   const quorum::RebuildRequest request{1, ""};
   const std::vector<StoreScan> scans = Hear(2, request).store_scans;
   ASSERT_EQ(scans.size(), 1u);
@@ -240,7 +240,7 @@ TEST_F(LeaderlessTest, WriteQuorumExcludesANodeThatStartsRebuilding) {
     Hear(2, quorum::RebuildRequest{1, ""});
     if (late) Hear(2, ack);
     EXPECT_TRUE(Hear(3, ack).replies.empty());
-    const Merged own{stores.merges.at(0).op, Version()};
+    const MergeDone own{stores.merges.at(0).op, Version()};
     EXPECT_EQ(Give(own).replies.size(), 1u);
   }
 }
@@ -260,7 +260,7 @@ TEST_F(LeaderlessTest, WriteQuorumExcludesAcksFromBeforeALongPause) {
 }
 
 TEST_F(LeaderlessTest, ScansForHintsOnlyIfSomeMayExist) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   for (const StoreScan& scan : HintScans(kHintReplay)) {
     Give(StoreScanDone{.op = scan.op, .items = {}});
   }
@@ -274,13 +274,13 @@ TEST_F(LeaderlessTest, ScansForHintsOnlyIfSomeMayExist) {
   ASSERT_EQ(hints.size(), 4u);
   ASSERT_EQ(hints[0].owner, hints[2].owner);
   EXPECT_TRUE(HintScans(kHintReplay).empty());  // not stored yet
-  Give(Merged{hints[0].op, hints[0].value.version});
+  Give(MergeDone{hints[0].op, hints[0].value.version});
   const std::vector<StoreScan> scans = HintScans(kHintReplay);
   ASSERT_EQ(scans.size(), 1u);
   EXPECT_EQ(scans[0].owner, hints[0].owner);
 
   // The scan may miss a hint that is stored while it runs.
-  Give(Merged{hints[2].op, hints[2].value.version});
+  Give(MergeDone{hints[2].op, hints[2].value.version});
   Give(StoreScanDone{.op = scans[0].op, .items = {}});
   EXPECT_EQ(HintScans(kHintReplay).size(), 1u);
 }
@@ -291,7 +291,7 @@ class HintedHandoff : public LeaderlessTest {
   void SetUp() override {
     ReplicationOptions options;
     options.quorum.sloppy = true;
-    Boot(VersionScheme::kLww, RepairRule::kNone, options);
+    Boot(VersionScheme::kLastWriterWins, RepairRule::kNone, options);
     sent_ = Page(HintScans(kHintReplay).at(0), "a");
   }
   Ready Page(const StoreScan& scan, const std::string& key) {
@@ -301,7 +301,7 @@ class HintedHandoff : public LeaderlessTest {
   // Reports the only merge of `ready` as done.
   Ready Removed(const Ready& ready) {
     EXPECT_TRUE(ready.merges.at(0).remove);
-    return Give(Merged{ready.merges.at(0).op, {}});
+    return Give(MergeDone{ready.merges.at(0).op, {}});
   }
   // Counts the hints for n2 of a write that n1, and perhaps n3, has stored.
   int HintsOfAWrite(bool n3_answers) {
@@ -309,7 +309,7 @@ class HintedHandoff : public LeaderlessTest {
     if (asked.merges.empty()) {  // the write waits for the bound of the clock
       asked = Give(Durable{.log = {}, .meta = asked.meta->version});
     }
-    Give(Merged{asked.merges.at(0).op, {}});
+    Give(MergeDone{asked.merges.at(0).op, {}});
     const WriteAck ack{Said<WriteRequest>(asked).at(0).second.id};
     if (n3_answers) Hear(3, ack);
     now_ += kSecond;
@@ -327,7 +327,7 @@ class HintedHandoff : public LeaderlessTest {
 TEST_F(HintedHandoff, NextPageOfHintsIsReadAfterThePreviousIsDelivered) {
   const WriteAck ack{Said<WriteRequest>(sent_).at(0).second.id};
   const StoreScan next = Removed(Hear(2, ack)).store_scans.at(0);
-  EXPECT_GT(next.from, "a");
+  EXPECT_GT(next.start_key, "a");
   EXPECT_EQ(Said<WriteRequest>(Page(next, "b")).size(), 1u);
 }
 
@@ -340,7 +340,7 @@ TEST_F(HintedHandoff, UnresponsiveNodeGetsOneHintUntilItAcknowledges) {
   const auto probes = two_hints(HintScans(kHintReplay).at(0));
   ASSERT_EQ(probes.size(), 1u);
   const Ready removed = Removed(Hear(2, WriteAck{probes[0].second.id}));
-  EXPECT_EQ(removed.store_scans.at(0).from, "");
+  EXPECT_EQ(removed.store_scans.at(0).start_key, "");
   EXPECT_EQ(two_hints(removed.store_scans.at(0)).size(), 2u);
 }
 
@@ -370,8 +370,8 @@ TEST_F(HintedHandoff, LongDeadNodeGetsHintsOnlyIfTheWriteQuorumNeedsThem) {
 // Otherwise the peer stores the tombstone in place of the deleted value and
 // sends that value back, and the two owners never agree.
 TEST_F(LeaderlessTest, AnExpiredTombstoneIsRemovedAndNotSent) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
-  const Versioned tombstone{{1, NodeId{2}, OpId{1}}, true, ""};
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
+  const VersionedValue tombstone{{1, NodeId{2}, OpId{1}}, true, ""};
   const auto scan = [&](const Ready& asked) {
     return Give(StoreScanDone{.op = asked.store_scans.at(0).op,
                               .items = {{"k", tombstone}}});
@@ -385,21 +385,21 @@ TEST_F(LeaderlessTest, AnExpiredTombstoneIsRemovedAndNotSent) {
 }
 
 TEST_F(LeaderlessTest, AntiEntropyWaitsForAnAckAfterEachWindow) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   const Ready sent = LargePage(LargePage(Offer(1), false), true);
   EXPECT_TRUE(sent.store_scans.empty());
   EXPECT_EQ(Said<quorum::Items>(sent).at(0).second.items.size(), 1u);
   const WriteRequest last = Said<WriteRequest>(sent).at(0).second;
   EXPECT_EQ(last.key, "b");
   EXPECT_TRUE(Hear(3, WriteAck{last.id}).store_scans.empty());
-  EXPECT_EQ(Hear(2, WriteAck{last.id}).store_scans.at(0).from,
+  EXPECT_EQ(Hear(2, WriteAck{last.id}).store_scans.at(0).start_key,
             std::string("b") + '\0');
   EXPECT_TRUE(Hear(2, WriteAck{last.id}).store_scans.empty());
 }
 
 TEST_F(LeaderlessTest, LongAntiEntropyTransferContinuesWhileItProgresses) {
   constexpr std::uint8_t kEntropyTimer = 2;
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   Ready asked = LargePage(Offer(1), false);
   for (std::uint64_t window = 0; window < 20; ++window) {
     const Ready sent = LargePage(asked, true);
@@ -433,7 +433,7 @@ TEST_F(LeaderlessTest, NonReplicaCoordinatorReadsAllReplicasBeforeMerging) {
   ReplicationOptions options;
   options.quorum.n = 2;
   options.quorum.r = options.quorum.w = 1;
-  Boot(VersionScheme::kMerge, RepairRule::kNone, options);
+  Boot(VersionScheme::kMergeCrdts, RepairRule::kNone, options);
   Submit write = Write();
   write.request.command.value = "7";
   std::vector<std::pair<NodeId, ReadRequest>> asked;
@@ -480,7 +480,7 @@ TEST_F(LeaderlessTest, DuplicateAcksFromOneReplicaCountOnce) {
 // Dynamo, section 5: read repair happens "after the read response has been
 // returned to the caller".
 TEST_F(LeaderlessTest, AsyncReadRepairDoesNotDelayTheResponse) {
-  Boot(VersionScheme::kLww, RepairRule::kAsync);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kAsync);
   const Ready asked = Ask(wire::OpKind::kGet, wire::ReadLevelKind::kQuorum);
   const Ready done = TwoAnswers(asked, 41);
   EXPECT_EQ(done.replies.size(), 1u);
@@ -488,7 +488,7 @@ TEST_F(LeaderlessTest, AsyncReadRepairDoesNotDelayTheResponse) {
 }
 
 TEST_F(LeaderlessTest, BlockingReadRepairWaitsForAWriteQuorum) {
-  Boot(VersionScheme::kLww, RepairRule::kBlocking);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kBlocking);
   const Ready asked = Ask(wire::OpKind::kGet, wire::ReadLevelKind::kQuorum);
   const Ready stored = TwoAnswers(asked, 41);
   EXPECT_TRUE(stored.replies.empty());
@@ -500,7 +500,7 @@ TEST_F(LeaderlessTest, BlockingReadRepairWaitsForAWriteQuorum) {
 // Dynamo, section 4.5: R and W are "the minimum number of nodes that must
 // participate in a successful read [write] operation".
 TEST_F(LeaderlessTest, DuplicateReadRepliesDoNotFormAQuorum) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   const Ready asked = Ask(wire::OpKind::kGet, wire::ReadLevelKind::kQuorum);
   const auto requests = Said<ReadRequest>(asked);
   ASSERT_FALSE(requests.empty());
@@ -514,7 +514,7 @@ TEST_F(LeaderlessTest, DuplicateReadRepliesDoNotFormAQuorum) {
 // data"), monotonic writes and writes-follow-reads: the session vector travels
 // with the client, whichever server it turns to.
 TEST_F(LeaderlessTest, WriteVersionExceedsTheClientsSessionToken) {
-  Boot(VersionScheme::kLww, RepairRule::kNone);
+  Boot(VersionScheme::kLastWriterWins, RepairRule::kNone);
   Submit submit = Write();
   submit.request.token.version = 3 * kSecond;  // our clock shows one second
   const Ready waits = Give(submit);
@@ -559,7 +559,7 @@ class PrimaryBackupTest : public ::testing::Test {
     Submit submit;
     submit.ticket = Ticket{1};
     submit.request.command.kind = wire::OpKind::kPut;
-    submit.request.write_level = model_->capabilities().default_write;
+    submit.request.write_level = model_->capabilities().default_write_level;
     return Give(submit);
   }
 
@@ -577,7 +577,7 @@ TEST_F(PrimaryBackupTest, BackupRedirectsWritesToThePrimary) {
   EXPECT_TRUE(ready.append.empty());
   ASSERT_EQ(ready.replies.size(), 1u);
   EXPECT_EQ(ready.replies[0].reply.outcome, wire::Outcome::kNotLeader);
-  EXPECT_EQ(ready.replies[0].reply.hint, NodeId{2});
+  EXPECT_EQ(ready.replies[0].reply.leader_hint, NodeId{2});
 }
 
 // Pb1: "there is at most one server s whose state satisfies Prmy_s". An epoch

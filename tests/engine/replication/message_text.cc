@@ -51,38 +51,39 @@ std::string EntriesText(const std::vector<LogEntry>& entries) {
 struct RaftText {
   std::string term;
   std::string operator()(const raft::VoteRequest& m) const {
-    return absl::StrCat(m.pre ? "PreVote " : "Vote ", term,
-                        " last=", PositionText(m.last),
-                        m.transfer ? " transfer" : "");
+    return absl::StrCat(m.is_pre_vote ? "PreVote " : "Vote ", term,
+                        " last=", PositionText(m.last_log),
+                        m.is_transfer ? " transfer" : "");
   }
   std::string operator()(const raft::VoteReply& m) const {
-    return absl::StrCat(m.pre ? "PreVoteReply " : "VoteReply ", term,
+    return absl::StrCat(m.is_pre_vote ? "PreVoteReply " : "VoteReply ", term,
                         m.granted ? " yes" : " no",
-                        m.lost_data != 0 ? ", marked" : "");
+                        m.encoded_loss != 0 ? ", marked" : "");
   }
   std::string operator()(const raft::Append& m) const {
     return absl::StrCat("Append ", term, " prev=", PositionText(m.prev),
-                        " commit=", m.commit.value(), " round=", m.round,
+                        " commit=", m.commit.value(), " round=", m.read_round,
                         EntriesText(m.entries));
   }
   std::string operator()(const raft::AppendReply& m) const {
     const std::string verdict =
-        m.ok ? absl::StrCat(" ok match=", m.match.value(), " round=", m.round)
-             : absl::StrCat(" no of=", m.rejected.value(),
+        m.ok ? absl::StrCat(" ok match=", m.match.value(),
+                            " round=", m.read_round)
+             : absl::StrCat(" no of=", m.rejected_index.value(),
                             " hint=", PositionText(m.hint));
     return absl::StrCat("AppendReply ", term, verdict,
-                        m.lost_data != 0 ? " forgot" : "");
+                        m.encoded_loss != 0 ? " forgot" : "");
   }
   std::string operator()(const raft::SnapshotChunk& m) const {
-    return absl::StrCat("Snapshot ", term, " at=", PositionText(m.at),
+    return absl::StrCat("Snapshot ", term, " at=", PositionText(m.position),
                         " offset=", m.offset, " bytes=", m.bytes.size(),
                         m.last ? " last" : "");
   }
   std::string operator()(const raft::SnapshotReply& m) const {
     const std::string how =
         m.installed ? "installed" : absl::StrCat("next=", m.next_offset);
-    return absl::StrCat("SnapshotReply ", term, " at=", PositionText(m.at), " ",
-                        how);
+    return absl::StrCat("SnapshotReply ", term,
+                        " at=", PositionText(m.position), " ", how);
   }
   std::string operator()(const raft::TimeoutNow&) const {
     return absl::StrCat("TimeoutNow ", term);
@@ -103,18 +104,19 @@ struct BackupText {
   std::string epoch;
   std::string operator()(const primary_backup::Append& m) const {
     return absl::StrCat("Append ", epoch, " prev=", PositionText(m.prev),
-                        " safe=", m.safe.value(), " round=", m.round,
+                        " safe=", m.safe_index.value(), " round=", m.read_round,
                         EntriesText(m.entries));
   }
   std::string operator()(const primary_backup::Ack& m) const {
     return absl::StrCat("Ack ", epoch, " written=", m.written.value(),
                         " durable=", m.durable.value(),
-                        " applied=", m.applied.value(), " round=", m.round);
+                        " applied=", m.applied.value(),
+                        " round=", m.read_round);
   }
   std::string operator()(const primary_backup::Reject& m) const {
-    return absl::StrCat("Reject ", epoch, " of=", m.rejected.value(),
+    return absl::StrCat("Reject ", epoch, " of=", m.rejected_index.value(),
                         " hint=", PositionText(m.hint),
-                        m.at_base ? " at-base" : "",
+                        m.hint_is_log_base ? " at-base" : "",
                         m.needs_snapshot ? " needs-snapshot" : "",
                         m.lost_data ? " forgot" : "");
   }
@@ -122,27 +124,28 @@ struct BackupText {
     return absl::StrCat("Stale ", epoch);
   }
   std::string operator()(const primary_backup::SnapshotChunk& m) const {
-    return absl::StrCat("Snapshot ", epoch, " at=", PositionText(m.at),
+    return absl::StrCat("Snapshot ", epoch, " at=", PositionText(m.position),
                         " offset=", m.offset, " bytes=", m.bytes.size(),
                         m.last ? " last" : "", m.diverged ? " diverged" : "");
   }
   std::string operator()(const primary_backup::SnapshotAck& m) const {
     const std::string how =
         m.installed ? "installed" : absl::StrCat("next=", m.next_offset);
-    return absl::StrCat("SnapshotAck ", epoch, " at=", PositionText(m.at), " ",
-                        how);
+    return absl::StrCat("SnapshotAck ", epoch, " at=", PositionText(m.position),
+                        " ", how);
   }
   std::string operator()(const primary_backup::ReadIndexRequest& m) const {
     return absl::StrCat("ReadIndexRequest ", epoch, " id=", m.id);
   }
   std::string operator()(const primary_backup::Relay& m) const {
     primary_backup::Message inner;
-    WR_CHECK(primary_backup::Decode(m.append, &inner).ok());
+    WR_CHECK(primary_backup::Decode(m.encoded_append, &inner).ok());
     const std::string chain =
-        m.needed == 0
+        m.required_holders == 0
             ? ""
-            : absl::StrCat(" holders=", NodesText(m.holders), " of ", m.needed);
-    return absl::StrCat("Relay then=", NodesText(m.rest), chain, " ",
+            : absl::StrCat(" holders=", NodesText(m.holders), " of ",
+                           m.required_holders);
+    return absl::StrCat("Relay then=", NodesText(m.next_hops), chain, " ",
                         (*this)(std::get<primary_backup::Append>(inner.body)));
   }
   std::string operator()(const primary_backup::ChainAck& m) const {

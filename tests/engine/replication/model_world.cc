@@ -14,7 +14,7 @@ constexpr Nanos kTick = kMillisecond;
 }  // namespace
 
 ModelWorld::ModelWorld(const ModelWorldOptions& options)
-    : options_(options), random_(options.seed, Purpose("model_world")) {
+    : options_(options), random_(options.seed, PurposeId("model_world")) {
   std::vector<NodeId> members;
   for (std::size_t i = 0; i < options.nodes; ++i) {
     nodes_.emplace_back().id = NodeId(static_cast<std::uint32_t>(i + 1));
@@ -25,8 +25,8 @@ ModelWorld::ModelWorld(const ModelWorldOptions& options)
     config.members = members;
     config.first_primary = members[0];
     config.failover_after = 300 * kMillisecond;
-    config.copies = options.config_copies;
-    config.all_copies = options.config_all_copies;
+    config.required_backup_acks = options.config_copies;
+    config.requires_all_acks = options.config_all_copies;
     config_ = std::make_unique<config_service::ConfigService>(config);
   }
   for (Node& node : nodes_) Boot(node);
@@ -44,7 +44,7 @@ void ModelWorld::Boot(Node& node) {
   ReplicationOptions options = options_.replication;
   options.self = node.id;
   options.random_key =
-      RandomKey(options_.seed, Purpose("replica"), node.id.value());
+      RandomKey(options_.seed, PurposeId("replica"), node.id.value());
   for (const Node& member : nodes_) options.members.push_back(member.id);
   options.members.clear();
   for (std::size_t i = 0; i < options_.nodes; ++i) {
@@ -66,10 +66,10 @@ void ModelWorld::Boot(Node& node) {
   start.log.base = node.base;
   start.log.entries = node.log;
   if (!node.disk.lived && !options.bootstrap) node.disk.lost_data = true;
-  start.log.blank = node.disk.lost_data;
+  start.log.promises_unknown = node.disk.lost_data;
   start.meta = node.disk.meta;
   start.incarnation = node.incarnation;
-  start.entropy = RandomKey(0, Purpose("entropy"), node.id.value(),
+  start.entropy = RandomKey(0, PurposeId("entropy"), node.id.value(),
                             node.incarnation.value());
   start.applied = node.applied;
   node.disk.lived = true;
@@ -141,25 +141,25 @@ void ModelWorld::CarryOut(Node& node, Ready& ready) {
   for (Reply& reply : ready.replies) {
     node.held.push_back({reply.promise, std::nullopt, std::move(reply)});
   }
-  for (ReplyAfterApply& waiter : ready.after_apply) {
+  for (ReplyAfterApply& waiter : ready.replies_after_apply) {
     node.waiting.push_back(std::move(waiter));
   }
   node.commit = std::max(node.commit, ready.commit);
   for (const Read& read : ready.reads) {
-    node.reads.push_back({read, read.at_least});
+    node.reads.push_back({read, read.read_index});
   }
   for (const TimerCommand& timer : ready.timers) {
-    node.timers[timer.id] = timer.armed ? now_ + timer.after : 0;
+    node.timers[timer.id] = timer.armed ? now_ + timer.delay : 0;
   }
   ReleaseHeld(node);
   if (config_ && ready.propose_config) {
     config_service::ConfigRequest request = Heartbeat(node);
-    request.propose = ready.propose_config;
+    request.proposal = ready.propose_config;
     config_service::ConfigService::Output out;
     config_->OnRequest(now_, node.incarnation, request, &out);
   }
   for (const Fetch& fetch : ready.fetches) {
-    Fetched fetched;
+    EntriesFetched fetched;
     fetched.peer = fetch.peer;
     for (const LogEntry& entry : node.log) {
       if (entry.index >= fetch.from && entry.index <= fetch.to) {
@@ -169,7 +169,7 @@ void ModelWorld::CarryOut(Node& node, Ready& ready) {
     Step(node, std::move(fetched));
   }
   for (const SnapshotRead& read : ready.snapshot_reads) {
-    if (read.at == LogPosition{}) {
+    if (read.position == LogPosition{}) {
       node.snapshot.clear();
       for (const std::string& item : node.state) {
         absl::StrAppend(&node.snapshot, item, ";");
@@ -178,22 +178,22 @@ void ModelWorld::CarryOut(Node& node, Ready& ready) {
     }
     SnapshotPart part;
     part.peer = read.peer;
-    part.at = node.snapshot_at;
+    if (read.position == LogPosition{} || read.position == node.snapshot_at)
+      part.position = node.snapshot_at;
     part.offset = std::min<std::uint64_t>(read.offset, node.snapshot.size());
     part.bytes = node.snapshot.substr(part.offset, 64);
     part.last = part.offset + part.bytes.size() == node.snapshot.size();
-    if (read.at != LogPosition{} && read.at != node.snapshot_at) part.at = {};
     Step(node, std::move(part));
   }
   for (const SnapshotWrite& write : ready.snapshot_writes) {
     if (write.offset == 0) node.snapshot.clear();
     node.snapshot.resize(write.offset);
     node.snapshot += write.bytes;
-    if (!write.last) {
-      Step(node, SnapshotStored{write.at, node.snapshot.size()});
-      continue;
+    if (write.last) {
+      Install(node, write.position);
+    } else {
+      Step(node, SnapshotStored{write.position, node.snapshot.size()});
     }
-    Install(node, write.at);
   }
 }
 
@@ -311,9 +311,9 @@ void ModelWorld::Execute(Node& node) {
   }
   if (!moved) return;
   std::erase_if(node.waiting, [&](const ReplyAfterApply& waiter) {
-    if (waiter.at.index > node.applied.index) return false;
-    const auto it = committed_.find(waiter.at.index);
-    if (it != committed_.end() && it->second.first == waiter.at.term) {
+    if (waiter.position.index > node.applied.index) return false;
+    const auto it = committed_.find(waiter.position.index);
+    if (it != committed_.end() && it->second.first == waiter.position.term) {
       acked_.insert(it->second.second);
       acked_in_order_.push_back(it->second.second);
     }
@@ -388,7 +388,7 @@ void ModelWorld::SubmitSomething() {
     node.floors[submit.ticket] = acked_in_order_.size();
   } else {
     submit.request.command.kind = wire::OpKind::kPut;
-    submit.request.write_level = node.model->capabilities().default_write;
+    submit.request.write_level = node.model->capabilities().default_write_level;
     submit.payload = absl::StrCat("v", ++next_value_);
     node.tickets[submit.ticket] = ToStd(submit.payload);
   }
@@ -399,12 +399,12 @@ config_service::ConfigRequest ModelWorld::Heartbeat(const Node& node) {
   const Status& status = node.model->status();
   config_service::ConfigRequest request;
   request.from = node.id;
-  request.known = node.known_epoch;
+  request.known_epoch = node.known_epoch;
   request.stored_epoch = status.stored_epoch;
-  request.durable =
+  request.durable_position =
       node.disk.log.empty() ? node.disk.base : node.disk.log.back().position();
-  request.leads = status.role == Role::kLeader &&
-                  status.term.value() == node.known_epoch.value();
+  request.acts_as_primary = status.role == Role::kLeader &&
+                            status.term.value() == node.known_epoch.value();
   request.lost_data = status.lost_data;
   return request;
 }

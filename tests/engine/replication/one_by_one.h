@@ -12,7 +12,7 @@ inline std::vector<Send> OneByOne(const std::vector<Send>& sends) {
   std::vector<Send> all;
   for (const Send& send : sends) {
     all.push_back({.to = send.to, .body = send.body, .promise = send.promise});
-    for (const NodeId to : send.also) {
+    for (const NodeId to : send.extra_receivers) {
       all.push_back({.to = to, .body = send.body, .promise = send.promise});
     }
   }

@@ -84,7 +84,7 @@ TEST(QuorumArithmetic, NonVotersDoNotCountTowardsAQuorum) {
 }
 
 TEST(QuorumArithmetic, QuorumValueIsTheHighestValueReachedByAMajority) {
-  RandomStream random(1, Purpose("quorum_arithmetic"));
+  RandomStream random(1, PurposeId("quorum_arithmetic"));
   ForEachVoters([&](unsigned in, unsigned out, const VoterSets& voters) {
     std::map<NodeId, std::uint64_t> values;
     for (unsigned i = 0; i < kNodes; ++i) values[Node(i)] = random.Below(6);
@@ -183,7 +183,7 @@ Membership RandomMembership(RandomStream& random) {
 }
 
 TEST(RaftMembership, AllReturnsTheSortedUnionOfVotersAndLearners) {
-  RandomStream random(2, Purpose("quorum_arithmetic"));
+  RandomStream random(2, PurposeId("quorum_arithmetic"));
   for (int i = 0; i < 500; ++i) {
     const Membership m = RandomMembership(random);
     std::set<NodeId> all(m.learners.begin(), m.learners.end());
@@ -194,7 +194,7 @@ TEST(RaftMembership, AllReturnsTheSortedUnionOfVotersAndLearners) {
 }
 
 TEST(RaftMembership, EncodingRoundTrips) {
-  RandomStream random(3, Purpose("quorum_arithmetic"));
+  RandomStream random(3, PurposeId("quorum_arithmetic"));
   for (int i = 0; i < 500; ++i) {
     const Membership m = RandomMembership(random);
     std::string bytes;
@@ -211,7 +211,7 @@ TEST(RaftMembership, EncodingRoundTrips) {
 class MembershipModel {
  public:
   explicit MembershipModel(std::uint64_t seed)
-      : random_(seed, Purpose("membership_log")) {
+      : random_(seed, PurposeId("membership_log")) {
     Put(LogIndex{0});
     log_.Reset(LogIndex{0}, naive_[LogIndex{0}]);
   }

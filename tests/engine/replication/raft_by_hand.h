@@ -46,7 +46,7 @@ class RaftByHand : public ::testing::Test {
   }
   // Reports that everything `ready` wrote is durable.
   Ready Keep(const Ready&) {
-    return Give(Durable{.log = model_->status().last, .meta = meta_});
+    return Give(Durable{.log = model_->status().last_log, .meta = meta_});
   }
   template <typename Body>
   Ready Hear(std::uint32_t from, std::uint64_t term, Body body) {

@@ -20,10 +20,10 @@ class RaftExecution : public RaftByHand {
   void Commit() {
     AppendReply reply;
     reply.ok = true;
-    reply.match = status().last.index;
+    reply.match = status().last_log.index;
     Hear(2, 1, reply);
   }
-  void Execute() { Give(Applied{.upto = status().last}); }
+  void Execute() { Give(Applied{.upto = status().last_log}); }
   // Appends and commits one more entry.
   void Write() {
     Submit submit;

@@ -43,9 +43,9 @@ TEST_F(RaftPaper, RepeatedVoteDependsOnTheOriginalHardStateWrite) {
   Boot();
   const Ready first = Hear(2, 4, VoteRequest{false, false, {}});
   Hear(2, 4, VoteRequest{false, false, {}});
-  EXPECT_EQ(model_->election().hard_state, first.meta->version);
+  EXPECT_EQ(model_->election().hard_state_version, first.meta->version);
   const Ready next = Hear(3, 5, VoteRequest{false, false, {}});
-  EXPECT_EQ(model_->election().hard_state, next.meta->version);
+  EXPECT_EQ(model_->election().hard_state_version, next.meta->version);
 }
 
 TEST_F(RaftPaper, EntriesArePersistedBeforeResponding) {
@@ -88,7 +88,7 @@ TEST_F(RaftPaper, AConflictDeletesTheEntryAndAllThatFollow) {
   Boot({Entry(1, 1), Entry(1, 2), Entry(1, 3)}, 2);
   const Ready ready = Hear(2, 2, Append{At(1, 1), {}, 0, {Entry(2, 2)}});
   EXPECT_EQ(ready.truncate_after, LogIndex{1});
-  EXPECT_EQ(status().last, At(2, 2));
+  EXPECT_EQ(status().last_log, At(2, 2));
 }
 
 // AppendEntries 4: "Append any new entries not already in the log".
@@ -104,7 +104,7 @@ TEST_F(RaftPaper, DelayedShorterAppendDoesNotTruncateTheLog) {
   Boot({Entry(1, 1), Entry(1, 2), Entry(1, 3)}, 1);
   const Ready ready = Hear(2, 1, Append{{}, {}, 0, {Entry(1, 1)}});
   EXPECT_FALSE(ready.truncate_after.has_value());
-  EXPECT_EQ(status().last, At(1, 3));
+  EXPECT_EQ(status().last_log, At(1, 3));
 }
 
 // AppendEntries 5: "If leaderCommit > commitIndex, set commitIndex =
@@ -268,7 +268,7 @@ TEST_F(RaftPaper, RejectedAppendIsRetriedFromAnEarlierIndex) {
   Boot({Entry(1, 1), Entry(1, 2)}, 1);
   Lead(2);
   AppendReply reply;
-  reply.rejected = LogIndex{2};
+  reply.rejected_index = LogIndex{2};
   reply.hint = At(1, 1);
   const auto again = Said<Append>(Hear(3, 2, reply));
   ASSERT_TRUE(again.has_value());

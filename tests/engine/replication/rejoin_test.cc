@@ -61,7 +61,7 @@ class RaftRejoin : public Rejoin {
   void BootBlank() {
     Create("raft");
     Start start;
-    start.log.blank = true;
+    start.log.promises_unknown = true;
     start.incarnation = Incarnation{1};
     start.entropy = kLife;
     Give(std::move(start));
@@ -263,7 +263,7 @@ TEST_F(Rejoin, UnsyncedEntriesCommitOnlyAfterTheirEpochIsDurable) {
     Give(ConfigChanged{.view = {Epoch{3}, NodeId{1}, all, all}});
     ASSERT_EQ(model_->status().role, Role::kLeader);
     const MetaVersion before{meta_.version.value() - 1};
-    const LogPosition entry = model_->status().last;
+    const LogPosition entry = model_->status().last_log;
     EXPECT_EQ(Durably(entry, before).commit,
               synced ? entry.index : LogIndex{0});
     EXPECT_EQ(Durably(entry, meta_.version).commit,
@@ -304,7 +304,7 @@ TEST_F(RaftRejoin, ANodeWhoseLastEntryIsCorruptDoesNotVoteForAnOlderLog) {
   Durably({Term{1}, LogIndex{1}}, meta_.version);
   const auto grants = [&](Term term, LogPosition last) {
     bytes.clear();
-    raft::Encode({term, raft::VoteRequest{.last = last}}, &bytes);
+    raft::Encode({term, raft::VoteRequest{.last_log = last}}, &bytes);
     raft::Message answer;
     EXPECT_TRUE(
         raft::Decode(Give(Receive{NodeId{3}, bytes}).sends.at(0).body, &answer)
@@ -353,7 +353,7 @@ class BackupRejoin : public Rejoin {
     Create("primary_backup");
     Start start;
     start.incarnation = Incarnation{1};
-    start.log.blank = true;
+    start.log.promises_unknown = true;
     Give(std::move(start));
   }
   void Appoint(NodeId primary, LogPosition primary_log = {}) {
@@ -369,7 +369,7 @@ class BackupRejoin : public Rejoin {
   Ready Store(LogPosition prev, LogPosition at) {
     Ready ready =
         Hear(primary_backup::Append{prev, kFirst.index, 0, {Noop(at)}});
-    Durably(model_->status().last, meta_.version);
+    Durably(model_->status().last_log, meta_.version);
     return ready;
   }
   Ready Snapshot(LogPosition at) {

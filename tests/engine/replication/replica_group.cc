@@ -47,7 +47,7 @@ void ReplicaGroup::Boot(Node& n, bool bootstrap) {
   start.log.base = n.base;
   start.log.entries = n.log;
   if (!n.disk.lived && !bootstrap) n.disk.lost_data = true;
-  start.log.blank = n.disk.lost_data;
+  start.log.promises_unknown = n.disk.lost_data;
   for (LogIndex index : n.disk.corrupt) {
     start.log.corrupt.push_back(index);
     LogEntry& entry = start.log.entries[index - n.base.index - 1];
@@ -57,7 +57,7 @@ void ReplicaGroup::Boot(Node& n, bool bootstrap) {
   start.meta = n.disk.meta;
   start.incarnation = n.incarnation;
   start.entropy =
-      RandomKey(0, Purpose("entropy"), n.id.value(), n.incarnation.value());
+      RandomKey(0, PurposeId("entropy"), n.id.value(), n.incarnation.value());
   start.applied = n.applied;
   n.disk.lived = true;
   Give(n.id, std::move(start));
@@ -163,8 +163,8 @@ void ReplicaGroup::ReleaseHeld(Node& n) {
     } else {
       const wire::ClientReply& reply = held.reply->reply;
       std::string hint;
-      if (reply.hint != kNoNode)
-        hint = absl::StrCat(", ask ", NodeName(reply.hint));
+      if (reply.leader_hint != kNoNode)
+        hint = absl::StrCat(", ask ", NodeName(reply.leader_hint));
       Say(n, absl::StrCat("answers #", held.reply->ticket.value(), " ",
                           wire::OutcomeName(reply.outcome), hint));
     }

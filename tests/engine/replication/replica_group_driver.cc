@@ -35,7 +35,7 @@ void ReplicaGroup::CarryOut(Node& n, Ready& ready) {
   Answer(n, ready);
   ReleaseHeld(n);
   for (const Fetch& fetch : ready.fetches) {
-    Fetched fetched;
+    EntriesFetched fetched;
     fetched.peer = fetch.peer;
     for (const LogEntry& entry : n.log) {
       const bool wanted = entry.index >= fetch.from && entry.index <= fetch.to;
@@ -80,7 +80,7 @@ void ReplicaGroup::Accept(Node& n, const Ready& ready) {
 }
 
 void ReplicaGroup::Answer(Node& n, const Ready& ready) {
-  for (const ReplyAfterApply& waiter : ready.after_apply) {
+  for (const ReplyAfterApply& waiter : ready.replies_after_apply) {
     n.waiting.push_back(waiter);
   }
   if (ready.commit > n.commit) {
@@ -88,7 +88,7 @@ void ReplicaGroup::Answer(Node& n, const Ready& ready) {
     Say(n, absl::StrCat("commit ", n.commit.value()));
   }
   for (const replication::Read& read : ready.reads) n.reads.push_back(read);
-  for (const ReadConfirmation& verdict : ready.verdicts) {
+  for (const ReadConfirmation& verdict : ready.read_confirmations) {
     Say(n, absl::StrCat("confirms #", verdict.ticket.value(),
                         verdict.ok ? ": counts" : ": does not count"));
   }
@@ -120,24 +120,25 @@ void ReplicaGroup::Execute(Node& n) {
   }
   if (moved) Give(n.id, Applied{n.applied});
   std::erase_if(n.waiting, [&](const ReplyAfterApply& waiter) {
-    if (waiter.at.index > n.applied.index) return false;
+    if (waiter.position.index > n.applied.index) return false;
     if (!Holds(n, waiter.promise)) return false;
     // At or below its base the node knows only the snapshot, not the entries.
-    const bool known = waiter.at.index > n.base.index;
-    const bool same = known && n.log[waiter.at.index - n.base.index - 1].term ==
-                                   waiter.at.term;
+    const bool known = waiter.position.index > n.base.index;
+    const bool same =
+        known && n.log[waiter.position.index - n.base.index - 1].term ==
+                     waiter.position.term;
     Say(n, absl::StrCat("answers #", waiter.ticket.value(),
                         same ? " ok at " : " not_leader: no longer at ",
-                        PositionText(waiter.at), ", level ",
-                        LevelName(waiter.delivered)));
+                        PositionText(waiter.position), ", level ",
+                        LevelName(waiter.delivered_level)));
     return true;
   });
   std::erase_if(n.reads, [&](const replication::Read& read) {
-    if (read.at_least > n.applied.index) return false;
+    if (read.read_index > n.applied.index) return false;
     Say(n, absl::StrCat("reads #", read.ticket.value(), ": ",
                         n.state.empty() ? "nothing" : n.state.back(),
-                        ", level ", LevelName(read.delivered)));
-    if (read.confirm) Give(n.id, ReadDone{read.ticket});
+                        ", level ", LevelName(read.delivered_level)));
+    if (read.needs_confirmation) Give(n.id, ReadDone{read.ticket});
     return true;
   });
 }
@@ -145,7 +146,7 @@ void ReplicaGroup::Execute(Node& n) {
 // ---- Snapshots: the executed values, separated by ';' -----------------------
 
 void ReplicaGroup::ReadSnapshot(Node& n, const SnapshotRead& read) {
-  if (read.at == LogPosition{}) {
+  if (read.position == LogPosition{}) {
     n.snapshot.clear();
     for (const std::string& item : n.state) {
       absl::StrAppend(&n.snapshot, item, ";");
@@ -154,7 +155,7 @@ void ReplicaGroup::ReadSnapshot(Node& n, const SnapshotRead& read) {
   }
   SnapshotPart part;
   part.peer = read.peer;
-  part.at = n.snapshot_at;
+  part.position = n.snapshot_at;
   part.offset = std::min<std::uint64_t>(read.offset, n.snapshot.size());
   part.bytes = n.snapshot.substr(part.offset, read.max_bytes);
   part.last = part.offset + part.bytes.size() == n.snapshot.size();
@@ -164,8 +165,8 @@ void ReplicaGroup::ReadSnapshot(Node& n, const SnapshotRead& read) {
 void ReplicaGroup::WriteSnapshot(Node& n, const SnapshotWrite& write) {
   n.snapshot.resize(write.offset);
   n.snapshot += write.bytes;
-  if (write.last) return Install(n, write.at);
-  Give(n.id, SnapshotStored{write.at, n.snapshot.size()});
+  if (write.last) return Install(n, write.position);
+  Give(n.id, SnapshotStored{write.position, n.snapshot.size()});
 }
 
 void ReplicaGroup::Install(Node& n, LogPosition at) {
@@ -232,7 +233,7 @@ std::string ReplicaGroup::StatusLine(NodeId id) const {
   return absl::StrCat(NodeName(id), " ", RoleName(s.role),
                       " term=", s.term.value(), " vote=", NodeName(s.voted_for),
                       " leader=", NodeName(s.leader),
-                      " last=", PositionText(s.last),
+                      " last=", PositionText(s.last_log),
                       " commit=", s.commit.value(), " voters=", voters, "\n");
 }
 

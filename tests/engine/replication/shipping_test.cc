@@ -11,7 +11,8 @@ namespace wringer::replication {
 namespace {
 
 constexpr NodeId kPeer{2};
-constexpr ShipLimits kLimits{.window = 2, .bytes = 100, .entries = 3};
+constexpr ShipLimits kLimits{
+    .max_inflight = 2, .max_message_bytes = 100, .max_message_entries = 3};
 
 LogIndex Index(std::uint64_t index) { return LogIndex(index); }
 
@@ -33,22 +34,23 @@ class LogShippingTest : public ::testing::Test {
   // The last indexes of the messages that were sent.
   std::vector<std::uint64_t> Ship(const LogView& log, bool probe = false) {
     std::vector<std::uint64_t> sent;
-    shipping_.Ship(kPeer, log, kLimits, probe, ready_,
-                   [&](LogIndex upto) { sent.push_back(upto.value()); });
+    shipping_.SendWithinWindow(
+        kPeer, log, kLimits, probe, ready_,
+        [&](LogIndex upto) { sent.push_back(upto.value()); });
     return sent;
   }
 
   // The replica has read the last part that was asked for; then a heartbeat.
   void SnapshotHeartbeat() {
     SnapshotPart part;
-    part.at = shipping_.snapshot_at;
+    part.position = shipping_.snapshot_position;
     part.offset = shipping_.snapshot_offset;
-    EXPECT_TRUE(shipping_.OnPart(part));
+    EXPECT_TRUE(shipping_.OnSnapshotPart(part));
     shipping_.OnHeartbeat(kPeer, Index(9), 64, ready_);
   }
 
   using Ends = std::vector<std::uint64_t>;
-  Shipping shipping_;
+  FollowerProgress shipping_;
   Ready ready_;
 };
 
@@ -189,7 +191,7 @@ TEST_F(LogShippingTest, UncachedEntriesAreFetchedFromDiskOnce) {
 // does not keep growing.
 TEST_F(LogShippingTest, ChunkedSnapshotToleratesMessageLoss) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
-  shipping_.snapshot_at = {Term(1), Index(9)};
+  shipping_.snapshot_position = {Term(1), Index(9)};
   std::size_t heartbeats = 0;
   for (std::uint64_t part = 1; part <= 200; ++part) {
     const std::size_t asked = ready_.snapshot_reads.size();
@@ -206,7 +208,7 @@ TEST_F(LogShippingTest, ChunkedSnapshotToleratesMessageLoss) {
 // resets it, so the next loss costs only three heartbeats.
 TEST_F(LogShippingTest, PromptSnapshotAckResetsTheBackoff) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
-  shipping_.snapshot_at = {Term(1), Index(9)};
+  shipping_.snapshot_position = {Term(1), Index(9)};
   for (int i = 0; i < 2 + 4 + 8; ++i) {
     SnapshotHeartbeat();
   }
@@ -226,7 +228,7 @@ TEST_F(LogShippingTest, PromptSnapshotAckResetsTheBackoff) {
 // to the snapshot is lost. The snapshot must still be sent again.
 TEST_F(LogShippingTest, UnacknowledgedSnapshotIsResentAfterTheLogCatchesUp) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
-  shipping_.snapshot_at = {Term(1), Index(9)};
+  shipping_.snapshot_position = {Term(1), Index(9)};
   shipping_.OnAccepted(Index(9), Index(9));
   for (int i = 0; i < 4; ++i) {
     SnapshotHeartbeat();
@@ -237,7 +239,7 @@ TEST_F(LogShippingTest, UnacknowledgedSnapshotIsResentAfterTheLogCatchesUp) {
 TEST_F(LogShippingTest, SnapshotTransferResumesAtTheAcknowledgedOffset) {
   shipping_.OnAccepted(Index(2), Index(2));
   shipping_.BeginSnapshot(kPeer, 64, ready_);
-  shipping_.snapshot_at = {Term(1), Index(7)};
+  shipping_.snapshot_position = {Term(1), Index(7)};
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
   EXPECT_FALSE(shipping_.OnRejected(Index(2), {}, LogOf(9)));
   for (int i = 0; i < 3; ++i) SnapshotHeartbeat();
@@ -266,25 +268,25 @@ TEST_F(LogShippingTest, SnapshotTransferResumesAtTheAcknowledgedOffset) {
 }
 
 TEST_F(LogShippingTest, EntriesAfterASnapshotAreRetainedUntilReplicated) {
-  EXPECT_EQ(shipping_.LimitDrop(Index(5), Index(9)), Index(5));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(5), Index(9)), Index(5));
   shipping_.BeginSnapshot(kPeer, 64, ready_);
-  shipping_.snapshot_at = {Term(1), Index(7)};
-  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(7));
+  shipping_.snapshot_position = {Term(1), Index(7)};
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(20), Index(30)), Index(7));
   shipping_.EndSnapshot(Index(7), Index(30));
   shipping_.OnAccepted(Index(15), Index(15));
-  EXPECT_EQ(shipping_.LimitDrop(Index(25), Index(35)), Index(15));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(25), Index(35)), Index(15));
   shipping_.OnAccepted(Index(35), Index(35));
-  EXPECT_EQ(shipping_.LimitDrop(Index(30), Index(40)), Index(30));
-  EXPECT_EQ(shipping_.LimitDrop(Index(50), Index(60)), Index(50));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(30), Index(40)), Index(30));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(50), Index(60)), Index(50));
 }
 
 TEST_F(LogShippingTest, LogIsNotRetainedForDeadOrSlowFollowersOrOnAFullDisk) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
-  shipping_.snapshot_at = {Term(1), Index(7)};
-  std::map<NodeId, Shipping> followers{{kPeer, shipping_}};
+  shipping_.snapshot_position = {Term(1), Index(7)};
+  std::map<NodeId, FollowerProgress> followers{{kPeer, shipping_}};
   const auto drop = [&](std::uint64_t at, std::uint64_t at_least = 0) {
-    return DropIndex(
-        {.upto = {Term(1), Index(at)}, .at_least = Index(at_least)},
+    return DroppablePrefixEnd(
+        {.upto = {Term(1), Index(at)}, .must_drop_upto = Index(at_least)},
         /*keep=*/1, Index(at), &followers);
   };
   EXPECT_EQ(drop(20), Index(7));
@@ -293,13 +295,13 @@ TEST_F(LogShippingTest, LogIsNotRetainedForDeadOrSlowFollowersOrOnAFullDisk) {
   EXPECT_EQ(drop(500), Index(7));
   EXPECT_EQ(drop(5000), Index(4999));
   for (int i = 0; i < 8; ++i) SnapshotHeartbeat();
-  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(20));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(20), Index(30)), Index(20));
   // A follower that has answered a part gets more time.
   shipping_.ContinueSnapshot(kPeer, 64, 64, ready_);
   for (int i = 0; i < 63; ++i) SnapshotHeartbeat();
-  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(7));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(20), Index(30)), Index(7));
   SnapshotHeartbeat();
-  EXPECT_EQ(shipping_.LimitDrop(Index(20), Index(30)), Index(20));
+  EXPECT_EQ(shipping_.LimitPrefixDrop(Index(20), Index(30)), Index(20));
 }
 
 TEST_F(LogShippingTest, PendingSnapshotChunkReadIsNotRepeated) {
@@ -327,8 +329,8 @@ TEST_F(LogShippingTest, UnresponsiveFollowerGetsNoSnapshotChunks) {
 TEST_F(LogShippingTest, ReleasedSnapshotIsNotMistakenForAnEmptyOne) {
   shipping_.BeginSnapshot(kPeer, 64, ready_);
   SnapshotPart part;
-  part.gone = true;
-  EXPECT_FALSE(shipping_.OnPart(part));
+  part.snapshot_gone = true;
+  EXPECT_FALSE(shipping_.OnSnapshotPart(part));
 }
 
 TEST(BroadcastTest, FollowersAtTheSameIndexShareAMessage) {
@@ -336,30 +338,31 @@ TEST(BroadcastTest, FollowersAtTheSameIndexShareAMessage) {
   const Broadcast::Content same{Index(3), Index(5), Index(2), 7};
   Broadcast broadcast;
   Ready ready;
-  broadcast.Begin();
-  EXPECT_NE(broadcast.Open(NodeId{2}, same, kept, ready), nullptr);
-  EXPECT_EQ(broadcast.Open(NodeId{3}, same, kept, ready), nullptr);
+  broadcast.BeginStep();
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{2}, same, kept, ready), nullptr);
+  EXPECT_EQ(broadcast.AddOrJoinMessage(NodeId{3}, same, kept, ready), nullptr);
   Broadcast::Content further = same;
-  further.before = Index(4);
-  EXPECT_NE(broadcast.Open(NodeId{4}, further, kept, ready), nullptr);
-  EXPECT_NE(broadcast.Open(NodeId{5}, same, kept, ready), nullptr);
+  further.prev_index = Index(4);
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{4}, further, kept, ready),
+            nullptr);
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{5}, same, kept, ready), nullptr);
   ASSERT_EQ(ready.sends.size(), 3u);
   EXPECT_EQ(ready.sends[0].to, NodeId{2});
-  ASSERT_EQ(ready.sends[0].also.size(), 1u);
-  EXPECT_EQ(ready.sends[0].also[0], NodeId{3});
+  ASSERT_EQ(ready.sends[0].extra_receivers.size(), 1u);
+  EXPECT_EQ(ready.sends[0].extra_receivers[0], NodeId{3});
 }
 
 TEST(BroadcastTest, OnlyConsecutiveIdenticalSendsInOneStepShareAMessage) {
   const Broadcast::Content same{Index(3), Index(5), Index(2), 7};
   Broadcast broadcast;
   Ready ready;
-  EXPECT_NE(broadcast.Open(NodeId{2}, same, {}, ready), nullptr);
-  broadcast.Begin();
-  EXPECT_NE(broadcast.Open(NodeId{3}, same, {}, ready), nullptr);
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{2}, same, {}, ready), nullptr);
+  broadcast.BeginStep();
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{3}, same, {}, ready), nullptr);
   ready.sends.emplace_back().to = NodeId{4};
-  EXPECT_NE(broadcast.Open(NodeId{5}, same, {}, ready), nullptr);
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{5}, same, {}, ready), nullptr);
   const Promise other{.log = {}, .meta = MetaVersion{1}, .merge = {}};
-  EXPECT_NE(broadcast.Open(NodeId{6}, same, other, ready), nullptr);
+  EXPECT_NE(broadcast.AddOrJoinMessage(NodeId{6}, same, other, ready), nullptr);
 }
 
 }  // namespace

@@ -55,15 +55,16 @@ class SingleNodeTest : public ::testing::Test {
   }
 
   ReplicationOptions options_ = Options("single", {});
-  single::Single model_{options_};
+  single::SingleNodeReplicator model_{options_};
 };
 
 TEST_F(SingleNodeTest, AWriteIsCommittedOnlyWhenDurable) {
   Boot();
   const Ready ready = Write(1);
   ASSERT_EQ(ready.append.size(), 1u);
-  ASSERT_EQ(ready.after_apply.size(), 1u);
-  EXPECT_EQ(ready.after_apply[0].promise.log, ready.append[0].position());
+  ASSERT_EQ(ready.replies_after_apply.size(), 1u);
+  EXPECT_EQ(ready.replies_after_apply[0].promise.log,
+            ready.append[0].position());
   EXPECT_EQ(ready.commit, LogIndex{});
   EXPECT_EQ(Give(Durable{.log = {Term{3}, LogIndex{1}}, .meta = {}}).commit,
             LogIndex{1});
@@ -73,7 +74,7 @@ TEST_F(SingleNodeTest, MemoryLevelWriteCommitsWithoutWaitingForASync) {
   Boot();
   const Ready ready = Write(1, WriteLevelKind::kMem);
   EXPECT_EQ(ready.commit, LogIndex{1});
-  EXPECT_TRUE(ready.after_apply[0].promise.empty());
+  EXPECT_TRUE(ready.replies_after_apply[0].promise.empty());
 }
 
 TEST_F(SingleNodeTest, RecoveredEntriesAreCommittedAndANewTermBegins) {
@@ -91,8 +92,8 @@ TEST_F(SingleNodeTest, AStrongReadWaitsForEverythingCommitted) {
   Give(Durable{.log = {Term{3}, LogIndex{1}}, .meta = {}});
   const Ready ready = Read(2, ReadLevelKind::kStrong);
   ASSERT_EQ(ready.reads.size(), 1u);
-  EXPECT_EQ(ready.reads[0].at_least, LogIndex{1});
-  EXPECT_EQ(Read(3, ReadLevelKind::kLocal).reads[0].at_least, LogIndex{});
+  EXPECT_EQ(ready.reads[0].read_index, LogIndex{1});
+  EXPECT_EQ(Read(3, ReadLevelKind::kLocal).reads[0].read_index, LogIndex{});
 }
 
 TEST_F(SingleNodeTest, LogCorruptionAfterTheCheckpointStopsTheNode) {
@@ -124,8 +125,8 @@ TEST_F(SingleNodeTest, QuorumWritesAndLeaseReadsAreUnsupported) {
 
 TEST_F(SingleNodeTest, LocalDurabilityLevelIsUnavailableWithoutWalSync) {
   options_.durable_level = WriteLevelKind::kOs;
-  single::Single model(options_);
-  EXPECT_EQ(model.capabilities().default_write.kind, WriteLevelKind::kOs);
+  single::SingleNodeReplicator model(options_);
+  EXPECT_EQ(model.capabilities().default_write_level.kind, WriteLevelKind::kOs);
   const auto& levels = model.capabilities().write_levels;
   EXPECT_EQ(std::count(levels.begin(), levels.end(), WriteLevelKind::kLocal),
             0);

@@ -31,7 +31,7 @@ struct Shelf {
 
 const Table& EngineTable() {
   static const Table kTable{
-      .about = "The engine.",
+      .description = "The engine.",
       .fields =
           {Value<SizeCodec, &Engine::cache>("cache", "its cache").AtLeast(1024),
            Value<FlagCodec, &Engine::direct>("direct", "no page cache")},
@@ -41,7 +41,7 @@ const Table& EngineTable() {
 
 const Table& ShelfTable() {
   static const Table kTable{
-      .about = "A shelf.",
+      .description = "A shelf.",
       .fields =
           {Value<TextCodec, &Shelf::name>("name", "of the shelf"),
            Value<DurationCodec, &Shelf::open>("open", "how long"),

@@ -37,7 +37,7 @@ TEST(Design, SettingsRoundTripThroughAFile) {
   storage.btree.cache_bytes = kGiB;
   storage.lsm.compaction = storage::lsm::Compaction::kTiered;
   storage.sqlite.journal_mode = storage::sqlite::JournalMode::kPersist;
-  EXPECT_EQ(ReadBack(StorageTable(), storage), storage);
+  EXPECT_EQ(ReadBack(StorageOptionTable(), storage), storage);
 
   ReplicationSpec replication;
   replication.model = ReplicationModel::kQuorum;
@@ -45,7 +45,7 @@ TEST(Design, SettingsRoundTripThroughAFile) {
   replication.quorum.request_timeout = 7 * kMillisecond;
   replication.primary_backup.primary = NodeId(3);
   replication.detector.kind = failure_detector::DetectorKind::kPhi;
-  EXPECT_EQ(ReadBack(ReplicationTable(), replication), replication);
+  EXPECT_EQ(ReadBack(ReplicationOptionTable(), replication), replication);
 }
 
 TEST(Design, StorageSettingsMapToEngineOptions) {
@@ -91,7 +91,7 @@ std::set<std::string> Said(const Check& check) {
   DiagnosticsByPath diagnostics(&document, &log);
   check(&diagnostics);
   std::set<std::string> messages;
-  for (const DiagnosticLog::Entry& one : log.all()) {
+  for (const DiagnosticLog::Entry& one : log.entries()) {
     messages.insert(one.message);
   }
   return messages;

@@ -31,11 +31,11 @@ std::optional<Command> Next(const std::vector<Held>& shards) {
   for (const Held& shard : shards) {
     if (!rows.empty()) rows.back().keys.end = shard.first;
     rows.push_back(
-        {.keys = {shard.first, ""}, .group = shard.group, .since = {}});
+        {.keys = {shard.first, ""}, .group = shard.group, .since_epoch = {}});
     loads.push_back({.load = {.bytes = shard.bytes,
-                              .requests = shard.requests,
-                              .median_record = shard.first + "5",
-                              .median_request = shard.first + "7"},
+                              .requests_per_second = shard.requests,
+                              .median_record_key = shard.first + "5",
+                              .median_request_key = shard.first + "7"},
                      .in_cooldown = shard.in_cooldown,
                      .idle = shard.idle});
   }
@@ -63,11 +63,11 @@ TEST(Balancer, HotShardIsSplitAtTheMedianOfItsRequests) {
 }
 
 TEST(Balancer, LargeShardWithOneHotKeyIsSplitAtItsMedianKey) {
-  const Row row{.keys = {}, .group = kA, .since = {}};
+  const Row row{.keys = {}, .group = kA, .since_epoch = {}};
   const Load load{.bytes = 1001,
-                  .requests = 300,
-                  .median_record = "5",
-                  .median_request = ""};
+                  .requests_per_second = 300,
+                  .median_record_key = "5",
+                  .median_request_key = ""};
   EXPECT_EQ(
       NextCommand(*Table::FromRows({row}), {{.load = load}}, kGroups, kOptions),
       Split("5"));
@@ -108,7 +108,7 @@ TEST(Balancer, ConvergesUnderConstantLoad) {
     for (Load& key : keys) {
       x = x * 6364136223846793005 + 1442695040888963407;
       key.bytes = (x >> 33) % 200;
-      key.requests = (x >> 43) % 30 == 0 ? (x >> 50) % 90 : 0;
+      key.requests_per_second = (x >> 43) % 30 == 0 ? (x >> 50) % 90 : 0;
     }
     const auto name = [](std::size_t i) {
       return std::string{char('0' + i / 10), char('0' + i % 10)};
@@ -124,12 +124,12 @@ TEST(Balancer, ConvergesUnderConstantLoad) {
           if (!row.keys.Contains(name(i))) continue;
           held.push_back(name(i));
           shard.load.bytes += keys[i].bytes;
-          shard.load.requests += keys[i].requests;
+          shard.load.requests_per_second += keys[i].requests_per_second;
         }
-        shard.idle = shard.load.requests == 0;
+        shard.idle = shard.load.requests_per_second == 0;
         if (held.size() < 2) continue;
-        shard.load.median_record = held[held.size() / 2];
-        shard.load.median_request = held[held.size() / 2];
+        shard.load.median_record_key = held[held.size() / 2];
+        shard.load.median_request_key = held[held.size() / 2];
       }
       const auto command =
           NextCommand(directory.table(), loads, kGroups, kOptions);

@@ -18,7 +18,7 @@ class Group1 {
   // False if the directory had changed since `before` was read.
   bool Write(const Directory& before, const Directory& after) {
     const auto result = txn::Execute(
-        after.ChangeFrom(before, OpId{++last_op_}),
+        after.DiffBatchFrom(before, OpId{++last_op_}),
         [this](Slice key) -> absl::StatusOr<txn::Version> {
           return items_[std::string(key)];
         },
@@ -26,7 +26,7 @@ class Group1 {
           items_[std::string(key)] = version;
         });
     EXPECT_TRUE(result.ok());
-    return !result->failed;
+    return !result->failed_expect_index;
   }
 
   // Answers a range with `at_once` items at most.
@@ -43,8 +43,8 @@ class Group1 {
     for (const auto& [key, version] : items_) {
       if (key < read.begin || key >= read.end || !version.value) continue;
       if (result.items.size() == at_once) {
-        result.more = true;
-        result.next = key;
+        result.has_more = true;
+        result.next_key = key;
         break;
       }
       result.items.push_back({key, true, version.tag, *version.value});
@@ -105,7 +105,7 @@ TEST(ShardDirectory, SplitAtAMaximumLengthKeyFitsTheKeySizeLimit) {
   const std::string key(txn::kMaxKeyBytes, 'd');
   const Directory split = With(kBorn, {Command::Kind::kSplit, key});
   EXPECT_EQ(split.table().rows().size(), 3u);
-  for (const txn::Op& op : split.ChangeFrom(kBorn, OpId(1)).ops) {
+  for (const txn::Op& op : split.DiffBatchFrom(kBorn, OpId(1)).ops) {
     EXPECT_LE(op.key.size(), txn::kMaxKeyBytes);
   }
 }
@@ -180,7 +180,7 @@ TEST(ShardDirectory, ConcurrentMovesCanFinishInAnyOrder) {
   EXPECT_EQ(UnderWay(directory), 2u);
   directory.Publish(ShardEpoch{2});
   directory.Publish(ShardEpoch{1});
-  EXPECT_EQ(directory.table().Find("a").since, ShardEpoch{1});
+  EXPECT_EQ(directory.table().Find("a").since_epoch, ShardEpoch{1});
   EXPECT_EQ(directory.table().Find("e").group, GroupId{5});
   EXPECT_EQ(directory.table().epoch(), ShardEpoch{2});
   directory.Finish(ShardEpoch{2});
@@ -228,7 +228,7 @@ TEST(ShardDirectory, MergingShardsOfDifferentEpochsNeedsATaskInTheirGroup) {
   EXPECT_EQ(directory.tasks()[0].from, kB);
   Complete(&directory);
   ASSERT_EQ(directory.table().rows().size(), 1u);
-  EXPECT_EQ(directory.table().rows()[0].since, ShardEpoch{2});
+  EXPECT_EQ(directory.table().rows()[0].since_epoch, ShardEpoch{2});
   directory = With(directory, {Command::Kind::kSplit, "d"});
   directory = With(directory, {Command::Kind::kMerge, "d"});
   EXPECT_TRUE(directory.tasks().empty());  // of one epoch: only the table

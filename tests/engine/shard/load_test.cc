@@ -17,14 +17,14 @@ TEST(LoadMeter, MeasuresTheRecentRequestRateOfARange) {
   }
   Load load;
   meter.Measure({"", "b"}, 2 * kSecond, &load);
-  EXPECT_NEAR(double(load.requests), 50, 2);
-  EXPECT_EQ(load.median_request, "a");
+  EXPECT_NEAR(double(load.requests_per_second), 50, 2);
+  EXPECT_EQ(load.median_request_key, "a");
   Load none;
   meter.Measure({"x", ""}, 2 * kSecond, &none);
   EXPECT_EQ(none, Load{});
   Load later;
   meter.Measure({"", ""}, 10 * kSecond, &later);
-  EXPECT_EQ(later.requests, 0u);
+  EXPECT_EQ(later.requests_per_second, 0u);
 }
 
 TEST(LoadMeter, EstimatesTheRateWhenItsSampleBufferIsFull) {
@@ -32,7 +32,7 @@ TEST(LoadMeter, EstimatesTheRateWhenItsSampleBufferIsFull) {
   for (int i = 0; i < 5000; ++i) meter.Add("k", i * kMillisecond / 10);
   Load load;
   meter.Measure({"", ""}, 500 * kMillisecond, &load);
-  EXPECT_NEAR(double(load.requests), 10'000, 300);
+  EXPECT_NEAR(double(load.requests_per_second), 10'000, 300);
 }
 
 TEST(LoadMeter, SplitPointIsolatesAHotFirstKey) {
@@ -42,9 +42,9 @@ TEST(LoadMeter, SplitPointIsolatesAHotFirstKey) {
   }
   Load load;
   meter.Measure({"a", ""}, kSecond, &load);
-  EXPECT_EQ(load.median_request, "b");
+  EXPECT_EQ(load.median_request_key, "b");
   meter.Measure({"a", "b"}, kSecond, &(load = {}));
-  EXPECT_EQ(load.median_request, "");
+  EXPECT_EQ(load.median_request_key, "");
 }
 
 TEST(MedianFinder, ApproximatesTheMedianOfAnyNumberOfKeys) {

@@ -52,7 +52,7 @@ TEST(ReplicaReplacement, PrefersAZoneThatTheGroupLacks) {
 
 TEST(ReplicaReplacement, PrefersTheNodeWithTheFewestReplicas) {
   std::vector<NodeState> nodes = Six({3});
-  for (NodeState& node : nodes) node.place.zone = 0;
+  for (NodeState& node : nodes) node.location.zone = 0;
   EXPECT_EQ(Wanted({Members(2, {1, 2, 3}), Members(3, {1, 4, 5})}, nodes),
             Ids({1, 2, 6}));
 }
@@ -104,7 +104,7 @@ MembersReply LeaderSays(std::vector<std::uint32_t> voters,
   return {.request_id = 1,
           .term = Term{5},
           .voters = Ids(std::move(voters)),
-          .others = Ids(std::move(others))};
+          .non_voters = Ids(std::move(others))};
 }
 MembersReply Follower(std::uint64_t term) {
   return {.request_id = 1, .term = Term{term}};

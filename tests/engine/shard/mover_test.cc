@@ -37,16 +37,16 @@ class Group {
   txn::MultiReadResult Read(const txn::MultiRead& read) const {
     constexpr std::size_t kAtOnce = 10;
     txn::MultiReadResult result;
-    Contents contents;
+    RangeSummary contents;
     for (const auto& [key, item] : items) {
       if (!KeyRange{read.begin, read.end}.Contains(key)) continue;
       if (contents.count == kAtOnce) {
-        result.more = true;
-        result.next = key;
+        result.has_more = true;
+        result.next_key = key;
         break;
       }
       contents.Add(key, false, item.tag, item.value, false);
-      if (item.at <= *read.moving_after) continue;
+      if (item.at <= *read.changed_after) continue;
       result.items.push_back({key, true, item.tag, item.value});
     }
     result.count = contents.count;
@@ -61,13 +61,13 @@ class Group {
     if (change.kind == Change::Kind::kImport) {
       for (const Record& r : change.records)
         items[r.key] = {r.tag, r.value, last};
-      Contents contents;
+      RangeSummary contents;
       for (const auto& [key, item] : items) {
         if (change.keys.Contains(key)) {
           contents.Add(key, false, item.tag, item.value, false);
         }
       }
-      owned.SetContents(change.keys.begin, contents);
+      owned.SetSummary(change.keys.begin, contents);
     }
     if (change.kind == Change::Kind::kDrop) {
       std::erase_if(items, [&](const auto& item) {
@@ -120,10 +120,10 @@ TEST(ShardMover, CopiesConcurrentWritesAndToleratesRepeatedSteps) {
   EXPECT_TRUE(a.owned.Owns("a", ShardEpoch{0}));
 }
 
-TEST(PartSize, ChunkSizeGrowsUntilItCausesQueueing) {
+TEST(PartSizeController, ChunkSizeGrowsUntilItCausesQueueing) {
   // The size after 20 parts, if a record takes `each` on the link.
   const auto reached = [](Nanos round_trip, Nanos each) {
-    PartSize size;
+    PartSizeController size;
     for (int i = 0; i < 20; ++i) {
       const std::uint32_t records = std::min(size.records(), 4096u);
       size.OnImported(records, round_trip + records * each);
@@ -155,7 +155,8 @@ TEST(ShardMover, RecopiesTheRangeIfATombstoneWasPurgedDuringTheMove) {
       continue;
     }
     const ChangeResult result = group.Execute(step.change);
-    if (result.status == ChangeResult::Status::kContentsDiffer) b.items.clear();
+    if (result.status == ChangeResult::Status::kSummaryMismatch)
+      b.items.clear();
     mover.OnChanged(result);
   }
   // Read, import, freeze, read, grant; then read, import, grant.

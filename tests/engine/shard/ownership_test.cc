@@ -15,7 +15,7 @@ Change Of(Kind kind, std::uint64_t epoch, std::uint64_t part = 0) {
           .keys = kRange,
           .epoch = ShardEpoch{epoch},
           .term = Term{1},
-          .part = part};
+          .part_number = part};
 }
 
 TEST(Ownership, RangeFrozenForAMoveIsNotServedButAdjacentRangesAre) {
@@ -61,12 +61,12 @@ TEST(Ownership, ImportFromAnOlderTermIsRejected) {
 TEST(Ownership, TransferRequiresAMatchingChecksumOfImportedData) {
   Ownership owned(std::vector<KeyRange>{});
   ASSERT_EQ(owned.Apply(Of(Kind::kImport, 1, 0)), Status::kDone);
-  Contents contents;
+  RangeSummary contents;
   contents.Add("g", false, OpId{7}, "value", false);
-  owned.SetContents("f", contents);
-  EXPECT_EQ(owned.Apply(Of(Kind::kGrant, 1)), Status::kContentsDiffer);
+  owned.SetSummary("f", contents);
+  EXPECT_EQ(owned.Apply(Of(Kind::kGrant, 1)), Status::kSummaryMismatch);
   Change grant = Of(Kind::kGrant, 1);
-  grant.contents = contents;
+  grant.summary = contents;
   EXPECT_EQ(owned.Apply(grant), Status::kDone);
   EXPECT_EQ(owned.Apply(grant), Status::kAlreadyDone);
   EXPECT_TRUE(owned.Owns("g", ShardEpoch{1}));

@@ -30,7 +30,7 @@ TEST(ShardTable, SplitKeepsTheOwnerAndMoveUpdatesTheEpoch) {
   table.Assign("x", kLow, ShardEpoch{1});
   EXPECT_EQ(table.Find("t").group, kLow);
   EXPECT_EQ(table.Find("s").group, kHigh);
-  EXPECT_EQ(table.Find("s").since, ShardEpoch{0});
+  EXPECT_EQ(table.Find("s").since_epoch, ShardEpoch{0});
   EXPECT_EQ(table.epoch(), ShardEpoch{1});
 }
 

@@ -39,7 +39,7 @@ TEST(BatchCodec, TruncatedInputAndTrailingBytesAreRejected) {
 }
 
 TEST(BatchCodec, GarbageNeverCrashes) {
-  RandomStream random(1, Purpose("test.batch_codec"));
+  RandomStream random(1, PurposeId("test.batch_codec"));
   for (int round = 0; round < 2000; ++round) {
     std::string bytes(random.Below(40), '\0');
     for (char& c : bytes) c = static_cast<char>(random.Below(256));

@@ -54,7 +54,7 @@ WriteBatch Random(RandomStream* random, std::uint64_t seq) {
 TEST(BtreeEngine, TreeInvariantsHoldUnderRandomWrites) {
   FakeDisk disk;
   EngineBoot boot(&disk, Tiny(20'000));
-  RandomStream random(5, Purpose("test.btree_tree"));
+  RandomStream random(5, PurposeId("test.btree_tree"));
   Model model;
   for (std::uint64_t n = 1000; n < 3000; ++n) model[Key(n)] = "0123456789";
   ASSERT_TRUE(boot.Apply(BatchOf(model), 1).ok());
@@ -130,7 +130,7 @@ TEST(BtreeEngine, ScanPrefetchesLeafPages) {
 
 // A later range delete cuts an earlier one; an old reader still sees that one.
 TEST(BtreeChanges, RangeDeleteHidesOnlyEarlierWrites) {
-  RandomStream random(7, Purpose("test.btree_ranges"));
+  RandomStream random(7, PurposeId("test.btree_ranges"));
   Changes changes;
   Model model;
   std::vector<std::pair<Changes::WriteNumber, Model>> history;
@@ -145,13 +145,14 @@ TEST(BtreeChanges, RangeDeleteHidesOnlyEarlierWrites) {
     changes.Apply(batch);
     ApplyToModel(batch, &model);
     EXPECT_EQ(changes.live_keys(), model.size());
-    history.emplace_back(changes.last(), model);
+    history.emplace_back(changes.last_write(), model);
     const auto& [at, then] = history[random.Below(history.size())];
     for (std::uint64_t n = 0; n < 45; ++n) {
       Slice value;
       const auto found = changes.Find(Key(n), at, &value);
       const auto it = then.find(Key(n));
-      ASSERT_EQ(found == Changes::Found::kPut, it != then.end()) << round;
+      ASSERT_EQ(found == Changes::LookupResult::kPut, it != then.end())
+          << round;
       if (it != then.end()) {
         ASSERT_EQ(value, it->second);
       }
@@ -268,7 +269,7 @@ TEST(BtreeEngine, SnapshotInstallFailsIfAConcurrentCheckpointFails) {
 TEST(BtreeEngine, AReadViewKeepsItsPagesDuringMergesAndVacuum) {
   FakeDisk disk;
   EngineBoot boot(&disk, Tiny(5'000));
-  RandomStream random(6, Purpose("test.btree_views"));
+  RandomStream random(6, PurposeId("test.btree_views"));
   Model model;
   std::unique_ptr<ReadView> view;
   Model at_view;
@@ -283,9 +284,9 @@ TEST(BtreeEngine, AReadViewKeepsItsPagesDuringMergesAndVacuum) {
     WorkToTheEnd(boot);
   }
   EXPECT_EQ(boot.Contents(view.get()), at_view);
-  const std::uint32_t taken = Btree(boot).store().map().taken_pages();
+  const std::uint32_t taken = Btree(boot).store().map().allocated_pages();
   view.reset();
-  EXPECT_LT(Btree(boot).store().map().taken_pages(), taken);
+  EXPECT_LT(Btree(boot).store().map().allocated_pages(), taken);
   EXPECT_EQ(boot.Contents(), model);
 }
 
@@ -294,7 +295,7 @@ TEST(BtreeEngine, AReadViewKeepsItsPagesDuringMergesAndVacuum) {
 TEST(BtreeEngine, TheFileStaysSmallUnderRandomOverwrites) {
   FakeDisk disk;
   EngineBoot boot(&disk, Tiny(/*checkpoint_bytes=*/1 << 30));
-  RandomStream random(8, Purpose("test.btree_growth"));
+  RandomStream random(8, PurposeId("test.btree_growth"));
   std::uint64_t seq = 0;
   const auto write = [&](const auto& next_key) {
     WriteBatch batch;
@@ -344,7 +345,7 @@ TEST(BtreeEngine, WritesPagesEarlyWhenMemoryIsFull) {
   // No head names those pages, so recovery needs the journal.
   EngineBoot again(&disk, Tiny());
   ASSERT_TRUE(again.opened()) << again.status();
-  EXPECT_EQ(again.report().recovered, Seq(300));
+  EXPECT_EQ(again.report().recovered_sequence, Seq(300));
   EXPECT_EQ(again.Contents(), model);
   MakeCheckpoint(again);
   CheckTree(again);
@@ -428,8 +429,8 @@ TEST(BtreeEngine, DirectIoRoundsThePageSizeUpToASector) {
   options.btree.direct_io = true;
   const EngineBoot boot(&disk, options);
   FileHeader head;
-  ASSERT_TRUE(
-      DecodeFileHeader(disk.Contents(kFile).substr(0, kSlotBytes), &head));
+  ASSERT_TRUE(DecodeFileHeader(disk.Contents(kFile).substr(0, kHeaderSlotBytes),
+                               &head));
   EXPECT_EQ(head.page_bytes, 4096u);
 }
 
@@ -488,7 +489,7 @@ TEST(BtreeEngine, TransientReadErrorDoesNotSelectAStaleHeader) {
     const Model model = Fill(&disk);
     // The power failed before the copy of the head was durable.
     const std::string older =
-        EncodeFileHeader({.page_bytes = 1024, .transaction = 1});
+        EncodeFileHeader({.page_bytes = 1024, .commit_number = 1});
     disk.SetContents(kFile,
                      disk.Contents(kFile).replace(4096, older.size(), older));
     int reads = 0;
@@ -567,7 +568,7 @@ TEST(BtreeEngine, AFullDiskStopsACheckpointUntilSpaceIsFreed) {
 TEST(BtreeEngine, ACrashAtAnyPointLeavesACompleteTree) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     FakeDisk disk;
-    RandomStream random(seed, Purpose("test.btree_crash"));
+    RandomStream random(seed, PurposeId("test.btree_crash"));
     EngineOptions options = SmallOptions("btree", seed % 2 == 0, 6'000);
     options.btree.vacuum_pages = 4;
     std::vector<Model> history(1);
@@ -577,7 +578,7 @@ TEST(BtreeEngine, ACrashAtAnyPointLeavesACompleteTree) {
       {
         EngineBoot boot(&disk, options);
         if (boot.opened() && !disk.frozen()) {
-          const std::uint64_t n = boot.report().recovered.value();
+          const std::uint64_t n = boot.report().recovered_sequence.value();
           ASSERT_LT(n, history.size());
           ASSERT_EQ(boot.Contents(), history[n]) << seed << " " << boots;
           CheckTree(boot);
@@ -605,13 +606,13 @@ TEST(BtreeEngine, AbandonedSnapshotInstallLeaksNoPages) {
   FakeDisk disk;
   const Model model = Fill(&disk);
   EngineBoot boot(&disk, Tiny());
-  const std::uint32_t taken = Btree(boot).store().map().taken_pages();
+  const std::uint32_t taken = Btree(boot).store().map().allocated_pages();
   boot.Do([&](StorageEngine& e) {
     const auto replacement = e.Replace();
     ASSERT_TRUE(replacement->Add(BatchOf(model)).ok());
-    EXPECT_GT(Btree(boot).store().map().taken_pages(), taken);
+    EXPECT_GT(Btree(boot).store().map().allocated_pages(), taken);
   });
-  EXPECT_EQ(Btree(boot).store().map().taken_pages(), taken);
+  EXPECT_EQ(Btree(boot).store().map().allocated_pages(), taken);
   EXPECT_EQ(boot.Contents(), model);
 }
 

@@ -47,13 +47,14 @@ std::string InnerOf(const std::vector<std::string>& keys) {
   std::vector<Entry> entries;
   for (std::uint32_t i = 0; i < keys.size(); ++i) {
     entries.push_back(
-        {.key = keys[i], .child = {.page = i + 1, .pages = 1, .entries = i}});
+        {.key = keys[i],
+         .child = {.page = i + 1, .page_count = 1, .entries = i}});
   }
   return EncodeNode(1, entries, 1024);
 }
 
 TEST(BtreeNode, SearchesLikeASortedVector) {
-  RandomStream random(1, Purpose("test.btree_node"));
+  RandomStream random(1, PurposeId("test.btree_node"));
   for (int round = 0; round < 300; ++round) {
     const auto keys = RandomKeys(&random);
     const std::string leaf_image = LeafOf(keys);
@@ -100,20 +101,20 @@ TEST(BtreeNode, FillsSeveralPagesForAHugeKey) {
 
 TEST(BtreeHead, RoundTripsAndDetectsCorruption) {
   const FileHeader head{.page_bytes = 4096,
-                        .transaction = 5,
+                        .commit_number = 5,
                         .generation = 2,
                         .sequence = SequenceNumber{70},
-                        .journal = 11,
+                        .journal_id = 11,
                         .root = {.page = 3,
                                  .crc = 4,
-                                 .pages = 5,
+                                 .page_count = 5,
                                  .level = 6,
-                                 .values = true,
+                                 .has_overflow_values = true,
                                  .entries = 7},
                         .live_bytes = 8,
-                        .chunks = 9,
-                        .directory = 10,
-                        .directory_crc = 12};
+                        .map_chunk_count = 9,
+                        .map_directory_page = 10,
+                        .map_directory_crc = 12};
   const std::string slot = EncodeFileHeader(head);
   FileHeader read;
   ASSERT_TRUE(DecodeFileHeader(slot, &read));
@@ -128,30 +129,30 @@ TEST(BtreeHead, RoundTripsAndDetectsCorruption) {
 
 TEST(BtreePageMap, AllocatesTheLowestFreePages) {
   PageMap map(2, 1024);
-  EXPECT_EQ(map.Take(1), (Extent{2, 1}));
-  EXPECT_EQ(map.Take(3), (Extent{3, 3}));
-  EXPECT_EQ(map.Take(1), (Extent{6, 1}));
+  EXPECT_EQ(map.Allocate(1), (Extent{2, 1}));
+  EXPECT_EQ(map.Allocate(3), (Extent{3, 3}));
+  EXPECT_EQ(map.Allocate(1), (Extent{6, 1}));
   map.Free({3, 3});
-  EXPECT_EQ(map.Take(4), (Extent{7, 4})) << "the hole is too small";
-  EXPECT_EQ(map.Take(2), (Extent{3, 2}));
-  EXPECT_EQ(map.Take(2, /*limit=*/9).pages, 0u);
-  EXPECT_EQ(map.Take(1, /*limit=*/9), (Extent{5, 1}));
+  EXPECT_EQ(map.Allocate(4), (Extent{7, 4})) << "the hole is too small";
+  EXPECT_EQ(map.Allocate(2), (Extent{3, 2}));
+  EXPECT_EQ(map.Allocate(2, /*limit=*/9).page_count, 0u);
+  EXPECT_EQ(map.Allocate(1, /*limit=*/9), (Extent{5, 1}));
   map.Free({7, 4});
   EXPECT_EQ(map.end(), 7u);
 }
 
 TEST(BtreePageMap, PagesAreFreeOnceNoPinnedVersionHasThem) {
   PageMap map(2, 1024);
-  RandomStream random(1, Purpose("test.btree_versions"));
+  RandomStream random(1, PurposeId("test.btree_versions"));
   std::vector<std::set<std::uint32_t>> versions(1);
   std::vector<std::uint64_t> pins = {0};
   map.Pin(0);
   for (std::uint64_t version = 1; version < 400; ++version) {
     std::set<std::uint32_t> pages = versions.back();
     for (std::uint64_t n = random.Below(6); n > 0; --n) {
-      const Extent page = map.Take(1);
-      map.Add(page, version);
-      pages.insert(page.page);
+      const Extent page = map.Allocate(1);
+      map.AddToTree(page, version);
+      pages.insert(page.first_page);
     }
     for (std::uint64_t n = random.Below(6); n > 0 && !pages.empty(); --n) {
       const auto page =
@@ -172,18 +173,18 @@ TEST(BtreePageMap, PagesAreFreeOnceNoPinnedVersionHasThem) {
     for (const std::uint64_t pin : pins) {
       pages.insert(versions[pin].begin(), versions[pin].end());
     }
-    ASSERT_EQ(map.taken_pages(), pages.size()) << version;
-    for (const std::uint32_t page : pages) ASSERT_TRUE(map.taken(page));
+    ASSERT_EQ(map.allocated_pages(), pages.size()) << version;
+    for (const std::uint32_t page : pages) ASSERT_TRUE(map.is_allocated(page));
   }
 }
 
 TEST(BtreePageMap, RoundTripsThroughChunksAndTracksDirtyChunks) {
   PageMap map(8, 64);  // 512 pages a chunk
-  RandomStream random(2, Purpose("test.btree_map"));
+  RandomStream random(2, PurposeId("test.btree_map"));
   std::vector<Extent> taken;
   for (int i = 0; i < 900; ++i) {
-    taken.push_back(map.Take(1 + std::uint32_t(random.Below(3))));
-    if (random.Below(3) > 0) map.Add(taken.back(), 1);
+    taken.push_back(map.Allocate(1 + std::uint32_t(random.Below(3))));
+    if (random.Below(3) > 0) map.AddToTree(taken.back(), 1);
   }
   ASSERT_GT(map.chunks(), 3u);
   PageMap again(8, 64);
@@ -191,16 +192,16 @@ TEST(BtreePageMap, RoundTripsThroughChunksAndTracksDirtyChunks) {
     ASSERT_TRUE(again.LoadChunk(map.Chunk(c)));
   }
   for (std::uint32_t page = 0; page < map.end() + 99; ++page) {
-    EXPECT_EQ(again.taken(page), map.in_tree(page));
+    EXPECT_EQ(again.is_allocated(page), map.in_tree(page));
   }
   EXPECT_EQ(again.tree_pages(), map.tree_pages());
   EXPECT_LE(again.end(), map.end());
   // Only the chunk that a change touches is written again.
   for (std::size_t c = 0; c < map.chunks(); ++c) again.MarkClean(c);
-  const Extent page = again.Take(1);
-  again.Add(page, 1);
+  const Extent page = again.Allocate(1);
+  again.AddToTree(page, 1);
   for (std::size_t c = 0; c < map.chunks(); ++c) {
-    EXPECT_EQ(again.changed(c), c == page.page / 512);
+    EXPECT_EQ(again.is_chunk_dirty(c), c == page.first_page / 512);
   }
   EXPECT_FALSE(PageMap(8, 64).LoadChunk(std::string(64, '\xff')));
 }

@@ -25,7 +25,7 @@ class TreeCheck {
 
   // REQUIRES: called on a fiber, and no subtree waits to be freed.
   void Run(const NodePointer& root) {
-    if (!root.none()) Visit(root, "", std::nullopt);
+    if (!root.is_null()) Visit(root, "", std::nullopt);
     for (std::uint32_t page = 0; page < store_->map().end(); ++page) {
       EXPECT_EQ(store_->map().in_tree(page), pages_.count(page) == 1)
           << "page " << page;
@@ -41,14 +41,14 @@ class TreeCheck {
 
  private:
   void Own(const Extent& extent) {
-    for (std::uint32_t i = 0; i < extent.pages; ++i) {
-      EXPECT_TRUE(pages_.insert(extent.page + i).second) << "two owners";
+    for (std::uint32_t i = 0; i < extent.page_count; ++i) {
+      EXPECT_TRUE(pages_.insert(extent.first_page + i).second) << "two owners";
     }
   }
   void Visit(const NodePointer& tree, const std::string& begin,
              const std::optional<std::string>& end) {
     Own(tree.extent());
-    if (tree.pages > 1) ++long_nodes_;
+    if (tree.page_count > 1) ++long_nodes_;
     auto loaded = store_->Load(tree);
     ASSERT_TRUE(loaded.ok()) << loaded.status();
     const Node& node = **loaded;
@@ -56,7 +56,7 @@ class TreeCheck {
     if (small_.size() <= level) small_.resize(level + 1);
     NodePointer sum{.page = tree.page,
                     .crc = tree.crc,
-                    .pages = tree.pages,
+                    .page_count = tree.page_count,
                     .level = tree.level};
     std::size_t bytes = kNodeHeaderBytes;
     for (std::size_t i = 0; i < node.size(); ++i) {
@@ -71,7 +71,7 @@ class TreeCheck {
         const Value value = node.ValueAt(i);
         bytes += EntryBytes(0, {.key = node.Suffix(i), .value = value});
         ++sum.entries;
-        sum.values |= value.overflow;
+        sum.has_overflow_values |= value.overflow;
         if (value.overflow) Own(store_->ExtentOf(value));
         continue;
       }
@@ -81,7 +81,7 @@ class TreeCheck {
       if (i + 1 < node.size()) node.KeyAt(i + 1, &next.emplace());
       Visit(child, key, next);
       sum.entries += child.entries;
-      sum.values |= child.values;
+      sum.has_overflow_values |= child.has_overflow_values;
     }
     EXPECT_EQ(sum, tree);
     if (bytes < store_->page_bytes() / 5) ++small_[level];

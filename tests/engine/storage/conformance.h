@@ -31,7 +31,7 @@ class StorageConformance : public ::testing::TestWithParam<std::string> {
 TEST_P(StorageConformance, StartsEmpty) {
   EngineBoot boot(&disk_, Options());
   ASSERT_TRUE(boot.opened()) << boot.status();
-  EXPECT_EQ(boot.report().recovered, Seq(0));
+  EXPECT_EQ(boot.report().recovered_sequence, Seq(0));
   EXPECT_TRUE(boot.Contents().empty());
   EXPECT_EQ(boot.Get("absent"), std::nullopt);
 }
@@ -39,7 +39,7 @@ TEST_P(StorageConformance, StartsEmpty) {
 TEST_P(StorageConformance, AgreesWithAnOrderedMap) {
   EngineBoot boot(&disk_, Options());
   Model model;
-  RandomStream random(3, Purpose("test.storage_model"));
+  RandomStream random(3, PurposeId("test.storage_model"));
   for (std::uint64_t seq = 1; seq <= 400; ++seq) {
     const WriteBatch batch = RandomBatch(&random, seq);
     ASSERT_TRUE(boot.Apply(batch, seq, Durability::kMemory).ok());
@@ -86,7 +86,7 @@ TEST_P(StorageConformance, ReadViewsSeeOnePointInTime) {
   std::vector<std::unique_ptr<ReadView>> views;
   std::vector<Model> models;
   Model model;
-  RandomStream random(4, Purpose("test.storage_views"));
+  RandomStream random(4, PurposeId("test.storage_views"));
   for (std::uint64_t seq = 1; seq <= 300; ++seq) {
     const WriteBatch batch = RandomBatch(&random, seq);
     ASSERT_TRUE(boot.Apply(batch, seq, Durability::kMemory).ok());
@@ -115,7 +115,7 @@ TEST_P(StorageConformance, ReadViewsSeeOnePointInTime) {
 TEST_P(StorageConformance, ReadViewsSurviveCheckpointsAndCompactions) {
   EngineBoot boot(&disk_, Options());
   Model model;
-  RandomStream random(5, Purpose("test.storage_old_views"));
+  RandomStream random(5, PurposeId("test.storage_old_views"));
   std::vector<std::unique_ptr<ReadView>> views;
   std::vector<Model> models;
   for (std::uint64_t seq = 1; seq <= 200; ++seq) {
@@ -187,7 +187,7 @@ TEST_P(StorageConformance, DurableBatchesSurviveAPowerLoss) {
   LosePower();
   EngineBoot again(&disk_, Options());
   ASSERT_TRUE(again.opened()) << again.status();
-  EXPECT_EQ(again.report().recovered, Seq(30));
+  EXPECT_EQ(again.report().recovered_sequence, Seq(30));
   EXPECT_EQ(again.Contents(), model);
 }
 
@@ -212,7 +212,7 @@ TEST_P(StorageConformance, WithoutJournalRecoveryEndsAtTheCheckpoint) {
   }
   LosePower();
   EngineBoot again(&disk_, Options(/*journal=*/false));
-  EXPECT_EQ(again.report().recovered, Seq(1));
+  EXPECT_EQ(again.report().recovered_sequence, Seq(1));
   EXPECT_EQ(again.Contents(), (Model{{"a", "1"}}));
 }
 
@@ -237,7 +237,7 @@ TEST_P(StorageConformance, SnapshotInstallIsDurableEvenWithALowerSequence) {
     disk.Crash([] { return false; });
     EngineBoot again(&disk, Options());
     ASSERT_TRUE(again.opened()) << again.status();
-    EXPECT_EQ(again.report().recovered, Seq(seq + 1));
+    EXPECT_EQ(again.report().recovered_sequence, Seq(seq + 1));
     EXPECT_EQ(again.Contents(), (Model{{"x", "1"}, {"y", "2"}, {"z", "3"}}));
   }
 }

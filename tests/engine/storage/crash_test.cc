@@ -27,7 +27,7 @@ class StorageCrash : public ::testing::TestWithParam<std::string> {
 class Life {
  public:
   Life(const EngineOptions& options, std::uint64_t seed)
-      : options_(options), random_(seed, Purpose("test.storage_crash")) {
+      : options_(options), random_(seed, PurposeId("test.storage_crash")) {
     history_.push_back({});
   }
 
@@ -55,7 +55,7 @@ class Life {
     // If the crash came during the boot, the disk answers no reads. The next
     // boot checks the contents.
     if (disk_.frozen()) return false;
-    const std::uint64_t n = boot->report().recovered.value();
+    const std::uint64_t n = boot->report().recovered_sequence.value();
     EXPECT_GE(n, durable_) << "a durable batch is gone";
     EXPECT_LT(n, history_.size()) << "more than was ever applied";
     if (::testing::Test::HasFailure()) return false;

@@ -24,7 +24,7 @@ class StorageFaults : public ::testing::TestWithParam<std::string> {
     return options;
   }
   static WriteBatch BatchAt(std::uint64_t seq) {
-    RandomStream random(seq, Purpose("test.storage_faults"));
+    RandomStream random(seq, PurposeId("test.storage_faults"));
     return RandomBatch(&random, seq);
   }
   // The contents after each of the first `count` batches.
@@ -85,7 +85,7 @@ TEST_P(StorageFaults, NoSingleIoErrorLosesADurableBatch) {
     disk.Crash([] { return false; });
     EngineBoot again(&disk, Options());
     ASSERT_TRUE(again.opened()) << again.status() << " after call " << nth;
-    const std::uint64_t n = again.report().recovered.value();
+    const std::uint64_t n = again.report().recovered_sequence.value();
     ASSERT_GE(n, applied) << "after call " << nth;
     ASSERT_LE(n, kBatches);
     ASSERT_EQ(again.Contents(), history[n]) << "after call " << nth;
@@ -125,7 +125,7 @@ TEST_P(StorageFaults, DataReportedDurableAfterAnIoErrorSurvivesACrash) {
       disk.Crash([] { return false; });
       EngineBoot boot(&disk, options);
       ASSERT_TRUE(boot.opened()) << boot.status();
-      const std::uint64_t n = boot.report().recovered.value();
+      const std::uint64_t n = boot.report().recovered_sequence.value();
       ASSERT_GE(n, durable);
       ASSERT_EQ(boot.Contents(), history[n]);
     }
@@ -232,7 +232,7 @@ TEST_P(StorageFaults, ReadsStayCorrectAfterIoErrors) {
     disk.Crash([] { return false; });
     EngineBoot again(&disk, options);
     ASSERT_TRUE(again.opened()) << again.status();
-    const std::uint64_t n = again.report().recovered.value();
+    const std::uint64_t n = again.report().recovered_sequence.value();
     ASSERT_TRUE(again.Contents() == history[std::min(n, applied)]);
   }
 }

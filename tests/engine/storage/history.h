@@ -14,7 +14,7 @@ namespace wringer::storage {
 inline constexpr std::uint64_t kBatches = 60;
 
 inline WriteBatch BatchAt(std::uint64_t seq) {
-  RandomStream random(seq, Purpose("test.lost_write"));
+  RandomStream random(seq, PurposeId("test.lost_write"));
   WriteBatch batch = RandomBatch(&random, seq);
   batch.Put("large" + std::to_string(7 * seq % 20),
             std::to_string(seq) + std::string(500, 'v'));

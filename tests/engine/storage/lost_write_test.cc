@@ -61,8 +61,9 @@ class LossyLife {
     files_ = untimed_.Mount();
     EngineBoot boot(files_.get(), options_);
     if (!boot.opened()) return OutcomeOf(boot.status());
-    return ReadAt(
-        &boot, options_.journal ? kBatches : boot.report().recovered.value());
+    return ReadAt(&boot, options_.journal
+                             ? kBatches
+                             : boot.report().recovered_sequence.value());
   }
   bool lost() const { return untimed_.disk().fault_count(fault_).fired > 0; }
 

@@ -45,7 +45,7 @@ TEST(MemoryEngine, CheckpointDeletesOldJournalAndCheckpointFiles) {
   disk.Crash([] { return true; });
   EngineBoot again(&disk, kOptions);
   ASSERT_TRUE(again.opened()) << again.status();
-  EXPECT_EQ(again.report().recovered, Seq(41));
+  EXPECT_EQ(again.report().recovered_sequence, Seq(41));
   EXPECT_EQ(again.Contents().size(), 2u);
 }
 

@@ -56,7 +56,7 @@ class MisreadLife {
     files_ = untimed_.Mount();
     EngineBoot boot(files_.get(), options_);
     if (!boot.opened()) return OutcomeOf(boot.status());
-    const std::uint64_t recovered = boot.report().recovered.value();
+    const std::uint64_t recovered = boot.report().recovered_sequence.value();
     if (options_.journal && recovered < written_) return Outcome::kWrong;
     return ReadAt(&boot, recovered);
   }

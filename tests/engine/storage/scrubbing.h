@@ -18,7 +18,7 @@ class StorageScrubbing : public ::testing::TestWithParam<std::string> {
                         /*checkpoint_bytes=*/2000);
   }
   static WriteBatch BatchAt(std::uint64_t seq) {
-    RandomStream random(seq, Purpose("test.storage_scrubbing"));
+    RandomStream random(seq, PurposeId("test.storage_scrubbing"));
     WriteBatch batch = RandomBatch(&random, seq);
     batch.Put("large" + std::to_string(7 * seq % 30),
               std::to_string(seq) + std::string(random.Below(2000), 'v'));
@@ -95,7 +95,7 @@ void StorageScrubbing::ScrubWhileWriting(std::uint64_t seed) {
   EngineBoot boot(&disk, Options());
   ASSERT_TRUE(boot.opened());
   env::Fibers* const fibers = boot.node().env()->fibers;
-  RandomStream waits(seed, Purpose("test.storage_scrubbing_waits"));
+  RandomStream waits(seed, PurposeId("test.storage_scrubbing_waits"));
   disk.set_hook([&](testing::FakeDisk::Op, const std::string&) {
     fibers->Sleep(static_cast<Nanos>(waits.Below(5)) * kMicrosecond);
     return absl::OkStatus();

@@ -40,7 +40,7 @@ class SlowDiskNode {
     sim::DiskOptions options =
         sim::MakeDiskOptions("posix-strict", "nvme-consumer").value();
     options.seed = seed;
-    options.traces = true;
+    options.keeps_trace_hash = true;
     disk_ = sim::MakeDisk(&world_, options);
   }
 
@@ -52,7 +52,7 @@ class SlowDiskNode {
     runtime_.Spawn("writer", [&] {
       const auto report = engine_->Open();
       if (!report.ok()) return;
-      recovered_ = report->recovered.value();
+      recovered_ = report->recovered_sequence.value();
       runtime_.Spawn("reader", [this] { ReadOften(); });
       for (std::uint64_t seq = recovered_ + 1;; ++seq) {
         WriteBatch batch;
@@ -74,7 +74,7 @@ class SlowDiskNode {
     runtime_.Spawn("reader", [&] {
       const auto report = engine_->Open();
       ASSERT_TRUE(report.ok()) << report.status();
-      recovered_ = report->recovered.value();
+      recovered_ = report->recovered_sequence.value();
       const auto value = engine_->Get("last");
       ASSERT_TRUE(value.ok()) << value.status();
       last = value->value_or("0");
@@ -238,7 +238,7 @@ TEST(SqliteEngine, CrashDuringDiskIoLosesNoAcknowledgedWrite) {
     std::uint64_t batches = 0;
     for (std::uint64_t seed = 1; seed <= 12; ++seed) {
       SlowDiskNode node(seed);
-      RandomStream random(seed, Purpose("test.sqlite_death"));
+      RandomStream random(seed, PurposeId("test.sqlite_death"));
       std::uint64_t acknowledged = 0;
       for (int life = 0; life < 4; ++life) {
         const std::uint64_t now = node.Live(
@@ -284,7 +284,7 @@ TEST(SqliteEngine, ReadViewsAndRecoveryWorkInEveryJournalMode) {
     Model model;
     {
       EngineBoot boot(&disk, options);
-      RandomStream random(5, Purpose("test.sqlite_modes"));
+      RandomStream random(5, PurposeId("test.sqlite_modes"));
       std::unique_ptr<ReadView> view;
       Model seen;
       for (std::uint64_t seq = 1; seq <= 60; ++seq) {
@@ -346,7 +346,7 @@ TEST(SqliteEngine, ALargeDatabaseCanBeCopiedWithASmallCache) {
   options.sqlite.page_bytes = 8 << 10;
   options.sqlite.cache_bytes = 8 << 10;
   EngineBoot boot(&disk, options);
-  RandomStream random(1, Purpose("test.sqlite_copy"));
+  RandomStream random(1, PurposeId("test.sqlite_copy"));
   Model model;
   for (std::uint64_t seq = 1; seq <= 20; ++seq) {
     WriteBatch batch;

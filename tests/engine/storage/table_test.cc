@@ -25,7 +25,7 @@ TEST(MvccTable, KeepsNoOldVersionsWithoutSnapshots) {
   for (std::uint64_t seq = 1; seq <= 10; ++seq) Put(&table, "k", "v", seq);
   Delete(&table, "k", 11);
   EXPECT_EQ(table.old_versions(), 0u);
-  EXPECT_EQ(table.keys(), 0u);
+  EXPECT_EQ(table.key_count(), 0u);
   EXPECT_EQ(table.live_bytes(), 0u);
 }
 
@@ -93,7 +93,7 @@ TEST(MvccTable, TombstonesAreRemovedWithTheLastSnapshotThatNeedsThem) {
   EXPECT_EQ(table.GetAt("k", SequenceNumber{2}), nullptr);
   table.Unpin(SequenceNumber{2});
   EXPECT_EQ(table.old_versions(), 0u);
-  EXPECT_EQ(table.keys(), 0u);
+  EXPECT_EQ(table.key_count(), 0u);
 }
 
 TEST(MvccTable, VersionOfAMiddleSnapshotIsFreedWithTheOldestSnapshot) {

@@ -79,7 +79,7 @@ class StorageWalks : public ::testing::TestWithParam<std::string> {
 
 TEST_P(StorageWalks, IteratorsMatchAnOrderedMapDuringWrites) {
   EngineBoot boot(&disk_, Options());
-  RandomStream random(6, Purpose("test.storage_walks"));
+  RandomStream random(6, PurposeId("test.storage_walks"));
   Model model;
   std::vector<std::unique_ptr<Walk>> walks;
   for (std::uint64_t seq = 1; seq <= 600 && !HasFatalFailure(); ++seq) {

@@ -145,7 +145,7 @@ TEST(Batch, ABlindPutReadsNothing) {
   Store store{{"k", {OpId{1}, "old"}}};
   Executor run(&store);
   Op put = Make(Op::Kind::kPut, 2, "k", "4");
-  put.blind = true;
+  put.is_blind_write = true;
   const BatchResult result =
       run({.expects = {}, .ops = {put, Make(Op::Kind::kAdd, 3, "k", "", 3)}});
   EXPECT_EQ(result.results[0], OpResult());
@@ -165,12 +165,12 @@ TEST(Batch, FailedPreconditionIsReportedAndNothingIsWritten) {
                                 {Expect::Kind::kPresent, "gone"}},
                     .ops = ops};
   const BatchResult result = Executor(&store)(batch);
-  EXPECT_EQ(result.failed, 3u);
+  EXPECT_EQ(result.failed_expect_index, 3u);
   EXPECT_TRUE(result.results.empty());
   EXPECT_EQ(store, before);
   Batch holds = batch;
   holds.expects.pop_back();
-  EXPECT_FALSE(Executor(&store)(holds).failed.has_value());
+  EXPECT_FALSE(Executor(&store)(holds).failed_expect_index.has_value());
   EXPECT_EQ(store["a"].value, "y");
 }
 
@@ -382,16 +382,16 @@ TEST(Batch, UpdateKeepsTheTtlAndPutClearsIt) {
   Store store;
   const auto end_after = [&](Op op) {
     Executor{&store}({.expects = {}, .ops = {std::move(op)}, .now = 1000});
-    return store["k"].expires;
+    return store["k"].expires_at_ms;
   };
   Op put = Make(Op::Kind::kPutWithExpiry, 1, "k", "5");
-  put.end = {.time = 50, .from_now = true};
+  put.expiry = {.time = 50, .from_now = true};
   EXPECT_EQ(end_after(put), 1050);
   EXPECT_EQ(end_after(Make(Op::Kind::kAdd, 2, "k", "", 3)), 1050);
   EXPECT_EQ(end_after(Make(Op::Kind::kAppend, 3, "k", "x")), 1050);
   EXPECT_EQ(end_after(Make(Op::Kind::kPutWithExpiry, 4, "k", "KEEPTTL")), 1050);
   EXPECT_EQ(end_after(Make(Op::Kind::kPut, 5, "k", "new")), 0);
-  put.end = {.time = 1000};
+  put.expiry = {.time = 1000};
   EXPECT_EQ(end_after(put), 0);
   EXPECT_FALSE(store["k"].value.has_value());  // it had ended already
 }
@@ -400,23 +400,23 @@ TEST(Batch, TtlIsSetOnlyIfItsConditionHolds) {
   Store store;
   const auto expire = [&](Op::Expiry end) {
     Op op = Make(Op::Kind::kExpire, 9, "k");
-    op.end = end;
+    op.expiry = end;
     return Executor{&store}({.expects = {}, .ops = {op}, .now = 1000})
         .results[0]
         .number;
   };
   EXPECT_EQ(expire({.time = 2000}), 0);  // there is no value
   store["k"] = {.tag = OpId{1}, .value = "v"};
-  EXPECT_EQ(expire({.time = 2000, .if_some = true}), 0);
+  EXPECT_EQ(expire({.time = 2000, .if_has_expiry = true}), 0);
   EXPECT_EQ(expire({.time = 2000, .if_later = true}), 0);
   EXPECT_EQ(expire({}), 0);  // it has no end to lose
-  EXPECT_EQ(expire({.time = 2000, .if_none = true}), 1);
-  EXPECT_EQ(expire({.time = 3000, .if_none = true}), 0);
+  EXPECT_EQ(expire({.time = 2000, .if_no_expiry = true}), 1);
+  EXPECT_EQ(expire({.time = 3000, .if_no_expiry = true}), 0);
   EXPECT_EQ(expire({.time = 3000, .if_earlier = true}), 0);
   EXPECT_EQ(expire({.time = 3000, .if_later = true}), 1);
-  EXPECT_EQ(store["k"].expires, 3000);
+  EXPECT_EQ(store["k"].expires_at_ms, 3000);
   EXPECT_EQ(expire({}), 1);
-  EXPECT_EQ(store["k"].expires, 0);
+  EXPECT_EQ(store["k"].expires_at_ms, 0);
   EXPECT_EQ(expire({.time = 0, .from_now = true}), 1);
   EXPECT_FALSE(store["k"].value.has_value());
 }
@@ -425,7 +425,7 @@ TEST(Batch, TtlIsSetOnlyIfItsConditionHolds) {
 
 TEST(Batch, SupportsPartialOverwriteAndDecimalIncrement) {
   Store store;
-  store["k"] = {.tag = OpId{1}, .value = "hello", .expires = 77};
+  store["k"] = {.tag = OpId{1}, .value = "hello", .expires_at_ms = 77};
   Executor run(&store);
   const BatchResult result =
       run({.expects = {},
@@ -437,7 +437,7 @@ TEST(Batch, SupportsPartialOverwriteAndDecimalIncrement) {
                    Make(Op::Kind::kAddDecimal, 7, "n", "-0.05"),
                    Make(Op::Kind::kAddDecimal, 8, "k", "1")}});
   EXPECT_EQ(store["k"].value, std::string("hello\0\0you", 10));
-  EXPECT_EQ(store["k"].expires, 77);
+  EXPECT_EQ(store["k"].expires_at_ms, 77);
   EXPECT_EQ(result.results[1].number, 10);
   EXPECT_EQ(result.results[2].status, Status::kTooLong);
   EXPECT_FALSE(store.contains("new"));
@@ -492,7 +492,7 @@ TEST(BatchCodec, MutatedInputThatDecodesAlsoRoundTrips) {
     }
     if (op.kind == Op::Kind::kDelete) op.match = {Op::Match::Kind::kEqual, "v"};
     if (NeedsTime(op))
-      op.end = {.time = -3, .from_now = true, .if_later = true};
+      op.expiry = {.time = -3, .from_now = true, .if_later = true};
     batch.ops.push_back(op);
   }
   std::string bytes;
@@ -519,7 +519,7 @@ TEST(BatchCodec, MutatedInputThatDecodesAlsoRoundTrips) {
 
 TEST(BatchCodec, BlindPutsAreDecodedWithoutCopying) {
   Op put = Make(Op::Kind::kPut, 7, "key", "value");
-  put.blind = true;
+  put.is_blind_write = true;
   Batch batch{.expects = {}, .ops = {put, put}};
   std::string bytes;
   EncodeBatch(batch, &bytes);
@@ -541,7 +541,7 @@ TEST(BatchCodec, BlindPutsAreDecodedWithoutCopying) {
     if (expects) {
       other.expects.push_back({Expect::Kind::kAbsent, "key"});
     } else {
-      other.ops[1].blind = false;
+      other.ops[1].is_blind_write = false;
     }
     bytes.clear();
     EncodeBatch(other, &bytes);
@@ -551,7 +551,7 @@ TEST(BatchCodec, BlindPutsAreDecodedWithoutCopying) {
 
 TEST(BatchCodec, ResultsRoundTrip) {
   const BatchResult result{
-      .failed = std::nullopt,
+      .failed_expect_index = std::nullopt,
       .results = {{Status::kDone, true, OpId{1}, "value", 0},
                   {Status::kOverflow, false, OpId{}, "", -7}}};
   std::string bytes;
@@ -561,8 +561,8 @@ TEST(BatchCodec, ResultsRoundTrip) {
   EXPECT_EQ(decoded, result);
   const MultiReadResult read{
       .items = {{"k", true, OpId{4}, "v"}, {"", false, OpId{}, ""}},
-      .more = true,
-      .next = "l"};
+      .has_more = true,
+      .next_key = "l"};
   bytes.clear();
   EncodeMultiReadResult(read, &bytes);
   MultiReadResult read_again;

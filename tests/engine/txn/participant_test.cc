@@ -79,7 +79,7 @@ TEST(Participant, FailedPreconditionVotesNoAndKeepsNoState) {
       5, {.expects = {{.kind = Expect::Kind::kPresent, .key = "a"}},
           .ops = {Put("b", "1")}});
   EXPECT_EQ(result.vote, Vote::kNo);
-  EXPECT_EQ(result.result.failed, 0u);
+  EXPECT_EQ(result.result.failed_expect_index, 0u);
   EXPECT_TRUE(group.participant.empty());
 }
 

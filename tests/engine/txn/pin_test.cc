@@ -151,7 +151,7 @@ TEST(SnapshotReadLock, LeaksNoLockIfCancelledEarly) {
 }
 
 TEST(SnapshotReadLock, SurvivesARestartOfTheGroup) {
-  TxnRecord record{.groups = {GroupId{2}}, .reads_all = true};
+  TxnRecord record{.groups = {GroupId{2}}, .reads_all_keys = true};
   std::string bytes;
   EncodeTxnRecord(record, &bytes);
   TxnRecord read;

@@ -12,8 +12,8 @@ const SegmentIdentity kHere(WalId{7}, SegmentNumber{3});
 
 std::string Framed(std::uint64_t offset, Slice payload) {
   std::string bytes;
-  EncodeFramedRecord(kHere, {.file_offset = offset, .unsynced = 40}, payload,
-                     Slice(), &bytes);
+  EncodeFramedRecord(kHere, {.file_offset = offset, .unsynced_bytes = 40},
+                     payload, Slice(), &bytes);
   return bytes;
 }
 
@@ -23,7 +23,7 @@ TEST(LogFormat, RecordRoundTrips) {
   ASSERT_TRUE(record.has_value());
   EXPECT_EQ(record->payload, "payload");
   EXPECT_EQ(record->type, RecordType::kData);
-  EXPECT_EQ(record->unsynced, 40u);
+  EXPECT_EQ(record->unsynced_bytes, 40u);
   EXPECT_EQ(record->size(), kRecordHeaderBytes + 7);
 }
 
@@ -56,10 +56,10 @@ TEST(LogFormat, EveryBitFlipAndTruncationIsDetected) {
 
 TEST(LogFormat, OversizedUnsyncedByteCountIsStoredAsUnknown) {
   std::string bytes;
-  EncodeFramedRecord(kHere,
-                     {.file_offset = 1, .unsynced = std::uint64_t{1} << 40},
-                     "x", Slice(), &bytes);
-  EXPECT_EQ(ParseRecord(kHere, 1, bytes)->unsynced, kUnsyncedUnknown);
+  EncodeFramedRecord(
+      kHere, {.file_offset = 1, .unsynced_bytes = std::uint64_t{1} << 40}, "x",
+      Slice(), &bytes);
+  EXPECT_EQ(ParseRecord(kHere, 1, bytes)->unsynced_bytes, kUnsyncedUnknown);
 }
 
 TEST(LogFormat, HeaderSurvivesTheLossOfEitherCopy) {

@@ -149,11 +149,12 @@ TEST(WalRecovery, LossOfRecordsBelowTheSyncWatermarkIsAlwaysDetected) {
     for (std::size_t i = 0; i < 60; ++i) {
       boot.Put(std::string(1 + i * 97 % 1200, 'x'));
       if (i % 7 == 0) boot.Wait(kSecond);
-      EXPECT_LE(boot.wal().proven(), boot.wal().synced());
-      ExpectProvenKept(disk, boot.wal().proven());
+      EXPECT_LE(boot.wal().loss_detectable_lsn(), boot.wal().synced_lsn());
+      ExpectProvenKept(disk, boot.wal().loss_detectable_lsn());
     }
     // Proven is behind by at most about a sector and the last record.
-    EXPECT_LT(boot.wal().synced() - boot.wal().proven(), 3 * 4096u);
+    EXPECT_LT(boot.wal().synced_lsn() - boot.wal().loss_detectable_lsn(),
+              3 * 4096u);
   }
 }
 
@@ -233,7 +234,9 @@ TEST_F(WalSegmentsTest, SegmentOfAnotherWalIsNotReplayed) {
             &listener);
     node.Run([&] { ASSERT_TRUE(wal.Open(&sink).ok()); });
     for (int i = 0; i < 5; ++i) {
-      node.Run([&] { wal.Submit(Promise::kDurable, "foreign bytes here"); });
+      node.Run([&] {
+        wal.Submit(RecordDurability::kDurable, "foreign bytes here");
+      });
     }
     node.Kill();
   }
@@ -293,7 +296,7 @@ TEST(WalRecovery, UnreadableLastRecordIsReportedAsCorruption) {
 // and the WAL must accept new records afterwards.
 TEST(WalRecovery, SurvivesRandomMutations) {
   const auto base = SmallWal({.segment = kSegmentHeaderBytes + 60});
-  RandomStream random(7, Purpose("test.wal_mutation"));
+  RandomStream random(7, PurposeId("test.wal_mutation"));
   for (int round = 0; round < 1500; ++round) {
     auto disk = base->Clone();
     const std::uint64_t edits = 1 + random.Below(4);
@@ -359,7 +362,7 @@ TEST(WalRecovery, FuzzCorpusReplaysWithoutFailure) {
 }
 
 TEST(WalRecovery, RandomlyEditedSegmentsPassTheFuzzChecks) {
-  RandomStream random(9, Purpose("test.wal_scripts"));
+  RandomStream random(9, PurposeId("test.wal_scripts"));
   for (int round = 0; round < 4000; ++round) {
     std::string input = "\x01";
     const std::uint64_t bytes = 5 * (1 + random.Below(6));

@@ -51,7 +51,7 @@ void ForEachImage(const FakeDisk& disk, std::uint64_t seed, Check check) {
   const std::size_t units = disk.unsynced_units();
   const bool all = units <= 5;
   const std::uint64_t images = all ? std::uint64_t{1} << units : kSubsetsMax;
-  RandomStream random(seed, Purpose("test.wal_crash"));
+  RandomStream random(seed, PurposeId("test.wal_crash"));
   for (std::uint64_t image = 0; image < images; ++image) {
     auto copy = disk.Clone();
     std::uint64_t bit = 0;
@@ -139,7 +139,7 @@ TEST_P(WalCrash, SurvivesRepeatedCrashesDuringRecovery) {
   const WalOptions options = SmallSegments(GetParam());
   FakeDisk whole;
   Workload(&whole, options);
-  RandomStream random(3, Purpose("test.wal_recrash"));
+  RandomStream random(3, PurposeId("test.wal_recrash"));
   const auto coin = [&] { return random.Below(2) == 0; };
   const auto crash_in_open = [&](FakeDisk* disk) {
     disk->FreezeAt(disk->mutations() + random.Below(14));
@@ -177,7 +177,7 @@ TEST_P(WalCrash, CrashDuringSegmentDeletionLeavesNoGap) {
     WalBoot boot(disk, SmallSegments(GetParam()));
     if (!boot.opened()) return;
     for (std::size_t i = 0; i < 3 * kRecords; ++i) boot.Put(NumberedRecord(i));
-    boot.wal().SubmitDropBefore(boot.wal().submitted());
+    boot.wal().SubmitDropBefore(boot.wal().submitted_lsn());
     boot.Wait(kMillisecond);
   };
   drop_all(&whole);

@@ -117,7 +117,7 @@ TEST(WalErrors, FullDiskRollsBackTheWriteAndCanResume) {
     disk.set_capacity(1 << 20);
     boot.wal().Resume();
     boot.node().Run([&] { boot.Submit("after"); });
-    EXPECT_EQ(boot.listener().durable, boot.wal().submitted());
+    EXPECT_EQ(boot.listener().durable, boot.wal().submitted_lsn());
   }
   disk.Crash([] { return false; });
   const Seen seen = Look(&disk);
@@ -138,7 +138,7 @@ TEST(WalErrors, IntervalSyncsResumeAfterAFullDisk) {
   boot.wal().Resume();
   boot.Put("after");
   boot.Wait(kSecond);
-  EXPECT_EQ(boot.wal().synced(), boot.wal().submitted());
+  EXPECT_EQ(boot.wal().synced_lsn(), boot.wal().submitted_lsn());
 }
 
 TEST(WalErrors, AppendSucceedsWithoutSpaceForPreallocation) {
@@ -183,7 +183,7 @@ TEST(WalErrors, ResumesAfterAFullDiskDuringSegmentRollover) {
     disk.set_capacity(1 << 20);
     boot.wal().Resume();
     boot.node().Run([&] { boot.Submit(std::string(60, 'c')); });
-    EXPECT_EQ(boot.listener().durable, boot.wal().submitted());
+    EXPECT_EQ(boot.listener().durable, boot.wal().submitted_lsn());
   }
   EXPECT_EQ(Look(&disk).sink.records,
             (Records{std::string(60, 'a'), std::string(60, 'c')}));
@@ -264,7 +264,7 @@ TEST(WalMutants, RecordAppendedDuringASyncIsWronglyReportedDurable) {
     });
     boot.node().Run([&] { boot.Submit("early"); });
     const bool late_reported =
-        boot.listener().durable == boot.wal().submitted() &&
+        boot.listener().durable == boot.wal().submitted_lsn() &&
         boot.reported() == 2;
     EXPECT_EQ(late_reported, on);
   }
@@ -306,7 +306,7 @@ TEST(WalMutants, AppendAfterTornTailLeavesGarbageInTheMiddle) {
       MemorySink sink;
       Wal wal({}, kWalDirectory, node.env(), &listener);
       node.Run([&] { ASSERT_TRUE(wal.Open(&sink).ok()); });
-      node.Run([&] { wal.Submit(Promise::kDurable, "two"); });
+      node.Run([&] { wal.Submit(RecordDurability::kDurable, "two"); });
       node.Kill();
     }
     const Seen seen = Look(&disk);
@@ -323,7 +323,7 @@ TEST(WalErrors, WritesContinueDuringAnIntervalSyncAndStopIfItFails) {
   for (const bool action : {false, true}) {
     FakeDisk disk;
     WalBoot boot(&disk, {.sync = SyncPolicy::kInterval, .delay = kMillisecond});
-    const Lsn synced = boot.wal().synced();
+    const Lsn synced = boot.wal().synced_lsn();
     int syncs = 0;
     disk.set_hook([&](FakeDisk::Op op, const std::string&) {
       if (op != FakeDisk::Op::kSync || ++syncs > 1) return absl::OkStatus();
@@ -341,7 +341,7 @@ TEST(WalErrors, WritesContinueDuringAnIntervalSyncAndStopIfItFails) {
     }
     boot.Wait(2 * kSecond);
     EXPECT_EQ(syncs, 1);
-    EXPECT_EQ(boot.wal().synced(), synced);
+    EXPECT_EQ(boot.wal().synced_lsn(), synced);
     EXPECT_EQ(boot.listener().errors.size(), 1u);
   }
 }

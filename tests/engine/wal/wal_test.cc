@@ -61,9 +61,10 @@ TEST(Wal, SyncPolicyEverySyncsEachRecord) {
 TEST(Wal, BufferedRecordsWaitForTheNextSync) {
   FakeDisk disk;
   WalBoot boot(&disk, {.marker_delay = 0});
-  boot.node().Run([&] { boot.Submit("buffered", Promise::kBuffered); });
+  boot.node().Run(
+      [&] { boot.Submit("buffered", RecordDurability::kBuffered); });
   EXPECT_EQ(boot.reported(), 0u);
-  EXPECT_EQ(boot.listener().written, boot.wal().submitted());
+  EXPECT_EQ(boot.listener().written, boot.wal().submitted_lsn());
   boot.Put("durable");
   EXPECT_EQ(boot.reported(), 2u);
 }
@@ -75,7 +76,7 @@ TEST(Wal, SyncPolicyNoneAcknowledgesWithoutSyncing) {
   boot.Put("one");
   EXPECT_EQ(boot.reported(), 1u);
   EXPECT_EQ(disk.syncs(), before);
-  EXPECT_LT(boot.wal().synced(), boot.wal().durable());
+  EXPECT_LT(boot.wal().synced_lsn(), boot.wal().durable_lsn());
 }
 
 TEST(Wal, SyncPolicyIntervalSyncsOncePerInterval) {
@@ -89,7 +90,7 @@ TEST(Wal, SyncPolicyIntervalSyncsOncePerInterval) {
   EXPECT_EQ(disk.syncs(), before);
   boot.Wait(kSecond);
   EXPECT_EQ(disk.syncs(), before + 1);
-  EXPECT_EQ(boot.wal().synced(), boot.wal().submitted());
+  EXPECT_EQ(boot.wal().synced_lsn(), boot.wal().submitted_lsn());
 }
 
 TEST(Wal, GroupCommitDelayWaitsForMoreRecords) {
@@ -145,7 +146,8 @@ std::uint64_t SyncsOfBusyClients(bool gather, bool late = false) {
     fibers->Spawn("client", [&boot, fibers, client] {
       for (int i = 0; i < kWrites; ++i) {
         fibers->Sleep((1 + client) * 50 * kMicrosecond);
-        const Lsn end = boot.wal().Submit(Promise::kDurable, "record").end;
+        const Lsn end =
+            boot.wal().Submit(RecordDurability::kDurable, "record").end;
         while (boot.listener().durable < end) {
           fibers->Sleep(10 * kMicrosecond);
         }
@@ -207,7 +209,7 @@ TEST(Wal, SmallWritesUsePreallocatedSpaceAndLargeOnesExtendTheFile) {
     boot.Put("two");
     EXPECT_EQ(size(), filled);
     boot.Put(large);
-    EXPECT_EQ(size(), kSegmentHeaderBytes + boot.wal().written().value());
+    EXPECT_EQ(size(), kSegmentHeaderBytes + boot.wal().written_lsn().value());
     boot.Put("three");
   }
   LosePower(&disk);
@@ -260,7 +262,8 @@ TEST(Wal, DropBeforeRemovesOnlyWholeSegments) {
       boot.Put(NumberedRecord(i) + std::string(50, '.'));
     }
     const std::size_t files = disk.Files().size();
-    boot.node().Run([&] { boot.wal().SubmitDropBefore(boot.wal().durable()); });
+    boot.node().Run(
+        [&] { boot.wal().SubmitDropBefore(boot.wal().durable_lsn()); });
     EXPECT_LT(disk.Files().size(), files);
   }
   const Seen seen = Look(&disk);
@@ -274,14 +277,14 @@ TEST(Wal, IdleWalWritesOneSyncMarker) {
   FakeDisk disk;
   WalBoot boot(&disk, {.marker_delay = 10 * kMillisecond});
   boot.Put("last");
-  const Lsn data_end = boot.wal().durable();
-  EXPECT_LT(Look(&disk).found->watermark, data_end);
+  const Lsn data_end = boot.wal().durable_lsn();
+  EXPECT_LT(Look(&disk).found->synced_watermark, data_end);
   boot.Wait(kSecond);
-  EXPECT_GE(Look(&disk).found->watermark, data_end);
+  EXPECT_GE(Look(&disk).found->synced_watermark, data_end);
   // Only one marker is written, not one per period.
-  const Lsn marked = boot.wal().submitted();
+  const Lsn marked = boot.wal().submitted_lsn();
   boot.Wait(kSecond);
-  EXPECT_EQ(boot.wal().submitted(), marked);
+  EXPECT_EQ(boot.wal().submitted_lsn(), marked);
 }
 
 TEST(Wal, SyncMarkerDoesNotTriggerAnotherMarker) {
@@ -302,7 +305,7 @@ TEST(Wal, WritesAreSectorAlignedWithoutPowersafeOverwrite) {
     WalBoot boot(&disk, {.marker_delay = 0});
     boot.Put("one");
     boot.Put("two");
-    EXPECT_EQ(boot.wal().submitted().value() % 4096, 0u);
+    EXPECT_EQ(boot.wal().submitted_lsn().value() % 4096, 0u);
     EXPECT_EQ(boot.reported(), 2u);
   }
   EXPECT_EQ(Look(&disk).sink.records, (Records{"one", "two"}));
@@ -324,7 +327,7 @@ TEST(Wal, CallbacksRunInSubmissionOrderWithRecords) {
   Lsn first_end;
   boot.node().Run([&] {
     boot.Submit("before");
-    first_end = boot.wal().submitted();
+    first_end = boot.wal().submitted_lsn();
     boot.wal().SubmitAction([&] {
       durable_at_action = boot.listener().durable;
       return absl::OkStatus();
@@ -344,7 +347,7 @@ TEST(Wal, ClosingWithoutACrashStopsTheWriter) {
   MemorySink sink;
   node.Run([&] {
     ASSERT_TRUE(wal->Open(&sink).ok());
-    wal->Submit(Promise::kDurable, "lost or kept");
+    wal->Submit(RecordDurability::kDurable, "lost or kept");
     wal.reset();
   });
   EXPECT_TRUE(node.runtime().fibers().empty());

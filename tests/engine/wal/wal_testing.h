@@ -74,7 +74,8 @@ class WalBoot {
     node_.Run([this, record] { Submit(record); }, kMillisecond);
   }
   // Submits without letting the writer run.
-  void Submit(const std::string& record, Promise promise = Promise::kDurable) {
+  void Submit(const std::string& record,
+              RecordDurability promise = RecordDurability::kDurable) {
     ends_.push_back(wal_->Submit(promise, record).end);
   }
   void Wait(Nanos d) { node_.Wait(d); }
@@ -89,7 +90,7 @@ class WalBoot {
   testing::TestNode& node() { return node_; }
   MemoryListener& listener() { return listener_; }
   const MemorySink& sink() const { return sink_; }
-  const absl::StatusOr<Recovered>& found() const { return found_; }
+  const absl::StatusOr<RecoveredWal>& found() const { return found_; }
   bool opened() const { return found_.ok(); }
   void Switch(Mutant mutant) {
     node_.world().mutant_on[std::size_t(mutant)] = true;
@@ -100,7 +101,7 @@ class WalBoot {
   MemoryListener listener_;
   MemorySink sink_;
   std::unique_ptr<Wal> wal_;
-  absl::StatusOr<Recovered> found_ = absl::UnknownError("not opened");
+  absl::StatusOr<RecoveredWal> found_ = absl::UnknownError("not opened");
   std::vector<Lsn> ends_;
 };
 
@@ -112,7 +113,7 @@ inline std::string NumberedRecord(std::size_t i) {
 // The result of a recovery that changes nothing on disk.
 struct Seen {
   MemorySink sink;
-  absl::StatusOr<Recovered> found = absl::UnknownError("");
+  absl::StatusOr<RecoveredWal> found = absl::UnknownError("");
 };
 inline Seen Look(env::FileSystem* disk) {
   Seen seen;

@@ -20,7 +20,7 @@ inline std::vector<Command> SampleCommands() {
     c.key = std::string("k\0y", 3);
     c.value = std::string(200, 'v');
     c.expected_tag = OpId{77};
-    c.acknowledged = RequestSeq{299};
+    c.acknowledged_seq = RequestSeq{299};
     c.epoch = ShardEpoch{1000};
     samples.push_back(c);
   }
@@ -40,11 +40,11 @@ inline std::vector<ClientRequest> SampleRequests() {
       }
       q.read_level.kind = ReadLevelKind(r);
       if (q.read_level.kind == ReadLevelKind::kBounded) {
-        q.read_level.bound = 250 * kMillisecond;
+        q.read_level.max_staleness = 250 * kMillisecond;
       }
       q.token = {LogIndex{1} + std::uint64_t(w), 1ull << 60};
       q.attempt = 4'000'000'000u;
-      q.boot = 4'100'000'000u;
+      q.boot_id = 4'100'000'000u;
       samples.push_back(q);
     }
   }
@@ -59,7 +59,7 @@ inline std::vector<ClientReply> SampleReplies() {
     r.seq = RequestSeq{9};
     r.attempt = 2;
     r.outcome = Outcome(outcome);
-    r.hint = NodeId{3};
+    r.leader_hint = NodeId{3};
     r.found = outcome % 2 == 0;
     r.cas_applied = outcome % 3 == 0;
     r.tag = OpId{123456789};
@@ -68,7 +68,7 @@ inline std::vector<ClientReply> SampleReplies() {
     r.read_level = {ReadLevelKind::kBounded, 1};
     r.position = {Term{5}, LogIndex{1000}};
     r.token = {LogIndex{1000}, 12};
-    r.since = ShardEpoch{17};
+    r.owned_since_epoch = ShardEpoch{17};
     samples.push_back(r);
   }
   samples.emplace_back();

@@ -96,7 +96,7 @@ inline RunRecord Passes(const PlannedScenario&, std::uint64_t seed) {
 }
 
 inline const Campaign::OnRecord kIgnore = [](const RunRecord&, bool) {};
-inline const WorkerPool::Tick kGoOn = [] { return true; };
+inline const WorkerPool::TickCallback kGoOn = [] { return true; };
 
 }  // namespace wringer::sim
 

@@ -51,7 +51,7 @@ TEST(Campaign, TimeBudgetEndsEarlyOnlyIfNoRunHasAVerdict) {
   const SeedPlan plan = OneScenario(1, 100);
   CampaignOptions options = TwoWorkers();
   options.pool.workers = 1;
-  options.real_ns = 3600 * kSecond;
+  options.time_budget_ns = 3600 * kSecond;
   const auto runs = [&](std::uint64_t seed_with_verdict) {
     Campaign campaign(options, &plan, nullptr,
                       [=](const PlannedScenario& scenario, std::uint64_t seed) {
@@ -81,7 +81,7 @@ TEST(Campaign, WorkersInheritResultsOfCompletedProbeRuns) {
                       return record;
                     });
   Received received;
-  campaign.set_prepare([&](std::uint64_t last_probe) {
+  campaign.set_on_probes_done([&](std::uint64_t last_probe) {
     learned = received.by_seed.size();
     EXPECT_EQ(learned, last_probe);
   });
@@ -98,8 +98,8 @@ TEST(Campaign, ReportsCrashHangAndOutOfMemoryWithTheirSeeds) {
   CampaignOptions options = TwoWorkers();
   // The test waits for the hang, so the limit is short. But the other job must
   // fill its memory within that time, even on a busy machine.
-  options.pool.job_real_ns = 6'000'000'000;
-  options.pool.worker_bytes = std::uint64_t{200} << 20;
+  options.pool.job_timeout_ns = 6'000'000'000;
+  options.pool.max_worker_bytes = std::uint64_t{200} << 20;
   Campaign campaign(options, &plan, &*results,
                     [](const PlannedScenario& scenario, std::uint64_t seed) {
                       if (seed == 2) {
@@ -145,7 +145,7 @@ TEST(Campaign, ExternallyKilledWorkerDoesNotFailTheRun) {
   ASSERT_TRUE(campaign.Run(received.on_record(), kGoOn).ok());
   EXPECT_EQ(received.by_seed.size(), 10u);
   EXPECT_EQ(campaign.tally().failed, 0u);
-  EXPECT_TRUE(campaign.lost().empty());
+  EXPECT_TRUE(campaign.lost_runs().empty());
 }
 
 TEST(Campaign, RunIsReportedAsLostIfItsWorkerIsKilledTwice) {
@@ -160,7 +160,7 @@ TEST(Campaign, RunIsReportedAsLostIfItsWorkerIsKilledTwice) {
   Received received;
   ASSERT_TRUE(campaign.Run(received.on_record(), kGoOn).ok());
   EXPECT_EQ(received.by_seed.size(), 9u);
-  EXPECT_EQ(campaign.lost(), (std::vector<PlannedRun>{{0, 5}}));
+  EXPECT_EQ(campaign.lost_runs(), (std::vector<PlannedRun>{{0, 5}}));
   EXPECT_EQ(Recorded(*results).count(5), 0u);
 }
 
@@ -169,7 +169,7 @@ TEST(Campaign, ResumeExecutesOnlyMissingRunsAndKeepsTotals) {
   const auto results = ResultsDir::Create(scratch.path(), "t");
   const SeedPlan plan = OneScenario(1, 40);
   CampaignOptions first = TwoWorkers();
-  first.runs = 15;
+  first.max_runs = 15;
   Campaign begun(first, &plan, &*results, Passes);
   ASSERT_TRUE(begun.Run(kIgnore, kGoOn).ok());
   ASSERT_EQ(begun.tally().runs, 15u);
@@ -177,8 +177,8 @@ TEST(Campaign, ResumeExecutesOnlyMissingRunsAndKeepsTotals) {
 
   Campaign resumed(TwoWorkers(), &plan, &*results, Passes);
   ASSERT_TRUE(resumed.Resume(false).ok());
-  EXPECT_EQ(resumed.resumed(), 15u);
-  EXPECT_EQ(resumed.torn(), 1u);
+  EXPECT_EQ(resumed.resumed_runs(), 15u);
+  EXPECT_EQ(resumed.corrupt_lines(), 1u);
   Received received;
   ASSERT_TRUE(resumed.Run(received.on_record(), kGoOn).ok());
   EXPECT_EQ(received.by_seed.size(), 25u);

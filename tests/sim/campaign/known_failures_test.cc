@@ -36,7 +36,7 @@ RunRecord Classified(Slice letters) {
 
 TEST(ClassifyFailure, RunIsKnownIfAllViolationsMatchKnownFailures) {
   const RunRecord record = Classified("abaw");
-  EXPECT_EQ(record.verdict, RunVerdict::kKnown);
+  EXPECT_EQ(record.verdict, RunVerdict::kKnownFailure);
   EXPECT_EQ(record.known, (std::vector<std::string>{"a.toml", "b.toml"}));
 }
 
@@ -46,7 +46,7 @@ TEST(ClassifyFailure, UsesFirstUnknownViolationAsTheSignature) {
   EXPECT_EQ(record.signature, Assertion("x"));
   EXPECT_EQ(record.also, std::vector{Assertion("y")});
   EXPECT_TRUE(record.known.empty());
-  EXPECT_EQ(Classified("").signature.rule, kNotSeen);
+  EXPECT_EQ(Classified("").signature.rule, kViolationNotSeen);
 }
 
 // The expected values are from exact sums of the binomial distribution.

@@ -14,7 +14,7 @@ TEST(CampaignPart, SeedsAreSplitEvenlyWithoutOverlap) {
       for (std::uint64_t seed = 1; seed <= 10 * count; ++seed) {
         int owners = 0;
         for (std::uint64_t k = 1; k <= count; ++k) {
-          if (!Part{k, count}.Has(scenario, seed)) continue;
+          if (!Part{k, count}.ContainsRun(scenario, seed)) continue;
           ++owners;
           ++sizes[k];
         }
@@ -41,16 +41,16 @@ class DividedCampaign : public testing::Test {
 
   // Makes a part, or its first runs, as a process of its own would.
   void Make(const Part& part, std::uint64_t runs = 60) {
-    const auto joined = ResultsDir::Join(results_.path(), part);
+    const auto joined = ResultsDir::OpenForPart(results_.path(), part);
     ASSERT_TRUE(joined.ok()) << joined.status();
     CampaignOptions options = TwoWorkers();
     options.part = part;
-    options.runs = runs;
+    options.max_runs = runs;
     Campaign campaign(options, &plan_, &*joined, Passes);
     ASSERT_TRUE(campaign.Resume(false).ok());
     ASSERT_TRUE(campaign.Run(kIgnore, kGoOn).ok());
     if (runs < 60) return;
-    ASSERT_TRUE(campaign.EndPart().ok());
+    ASSERT_TRUE(campaign.MarkPartComplete().ok());
   }
 
   const Scratch scratch_;
@@ -62,7 +62,7 @@ TEST_F(DividedCampaign, TheCollectorCountsEachRunOnce) {
   Campaign collector(TwoWorkers(), &plan_, &results_, Passes);
   ASSERT_TRUE(collector.Resume(false).ok());
   Make({1, 3});
-  ASSERT_TRUE(collector.Collect(kIgnore).ok());
+  ASSERT_TRUE(collector.LoadNewRecords(kIgnore).ok());
   EXPECT_EQ(collector.tally().runs, 20u);
   Make({2, 3}, 30);  // killed after half of its runs
   Make({2, 3});
@@ -73,20 +73,20 @@ TEST_F(DividedCampaign, TheCollectorCountsEachRunOnce) {
         std::filesystem::path(path).filename().string() + ".again.jsonl";
     std::filesystem::copy_file(path, results_.File("parts/" + copy));
   }
-  ASSERT_TRUE(collector.Collect(kIgnore).ok());
-  collector.FindLost();
+  ASSERT_TRUE(collector.LoadNewRecords(kIgnore).ok());
+  collector.FindLostRuns();
   EXPECT_EQ(collector.tally().runs, 60u);
-  EXPECT_EQ(collector.resumed(), 0u);
-  EXPECT_TRUE(collector.lost().empty());
-  EXPECT_TRUE(std::filesystem::exists(results_.EndPath({3, 3})));
+  EXPECT_EQ(collector.resumed_runs(), 0u);
+  EXPECT_TRUE(collector.lost_runs().empty());
+  EXPECT_TRUE(std::filesystem::exists(results_.CompletionMarkerPath({3, 3})));
 }
 
 TEST_F(DividedCampaign, CollectorReportsRunsWithoutRecordsAsLost) {
   Make({1, 2});
   Campaign collector(TwoWorkers(), &plan_, &results_, Passes);
   ASSERT_TRUE(collector.Resume(false).ok());
-  collector.FindLost();
-  EXPECT_EQ(collector.lost().size(), 30u);
+  collector.FindLostRuns();
+  EXPECT_EQ(collector.lost_runs().size(), 30u);
 }
 
 }  // namespace

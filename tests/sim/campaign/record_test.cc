@@ -11,7 +11,7 @@ std::vector<RunRecord> ReadAll(const std::string& path, std::uint64_t* torn) {
   const auto scan = ReadRecords(
       path, [&](const RunRecord& record) { records.push_back(record); });
   EXPECT_TRUE(scan.ok()) << scan.status();
-  *torn = scan.ok() ? scan->torn : 0;
+  *torn = scan.ok() ? scan->corrupt_lines : 0;
   return records;
 }
 
@@ -39,7 +39,7 @@ TEST(RunRecord, FunctionCoverageMergesInAnyOrder) {
     tally.Add(records[1 - first]);
     EXPECT_EQ(tally.functions_reached, 3u);
     EXPECT_EQ(tally.programs["/bin/db"]["log"].first_seeds, first_seeds);
-    EXPECT_EQ(tally.programs["/bin/db"][""].functions, 3u);
+    EXPECT_EQ(tally.programs["/bin/db"][""].function_count, 3u);
   }
 }
 

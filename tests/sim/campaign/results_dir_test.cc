@@ -47,7 +47,7 @@ TEST(ResultsDir, ResolvesEquivalentPathsToTheLatestSymlink) {
       ResultsDir::Create(scratch.path(), "sweep-a")->path();
   fs::create_symlink("latest", scratch.path("mine"));
   for (const char* name : {"latest/", "latest//", "latest/.", "mine"}) {
-    EXPECT_EQ(ResolvedResults(scratch.path(name)), path) << name;
+    EXPECT_EQ(ResolveResultsPath(scratch.path(name)), path) << name;
   }
 }
 

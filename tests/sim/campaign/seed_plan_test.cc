@@ -7,7 +7,7 @@ std::vector<PlannedScenario> Three() {
   std::vector<PlannedScenario> scenarios(3);
   scenarios[0].path = "a";
   scenarios[1].path = "b";
-  scenarios[1].pinned = 77;
+  scenarios[1].pinned_seed = 77;
   scenarios[2].path = "c";
   return scenarios;
 }

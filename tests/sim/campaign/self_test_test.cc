@@ -13,7 +13,7 @@ TEST(SelfTest, EveryFaultKindHasAnEffectUnlessDisabled) {
   for (const FaultKind kind : CheckedKinds()) {
     const FaultCheck check = CheckFault(kind);
     EXPECT_TRUE(check.had_effect) << NameOf(kind) << ": " << check.effect;
-    EXPECT_TRUE(check.inert_noticed) << NameOf(kind);
+    EXPECT_TRUE(check.no_effect_when_disabled) << NameOf(kind);
     EXPECT_NE(check.effect, "") << NameOf(kind);
   }
 }

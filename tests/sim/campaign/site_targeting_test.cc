@@ -75,8 +75,8 @@ TEST(StallFault, BlocksOneFsyncForTheFaultDuration) {
       1);
   const LedgerEntry& entry = result.ledger.entries().front();
   EXPECT_EQ(entry.ended_at - entry.fired_at, 100 * kMillisecond);
-  EXPECT_TRUE(entry.interrupted.starts_with("fsync log/wal/"))
-      << entry.interrupted;
+  EXPECT_TRUE(entry.interrupted_call.starts_with("fsync log/wal/"))
+      << entry.interrupted_call;
   EXPECT_TRUE(result.findings.empty());
 }
 
@@ -96,11 +96,11 @@ TEST(LoadMetrics, SyncsPerWriteExcludeStartup) {
   Scenario scenario;
   Kv(scenario).replication.model = ReplicationModel::kRaft;
   scenario.workload.clients = 1;
-  scenario.workload.pace.think = {20 * kMillisecond, 20 * kMillisecond};
+  scenario.workload.pace.think_time = {20 * kMillisecond, 20 * kMillisecond};
   scenario.workload.mix = {.get = 0, .put = 1};
   const auto syncs_per_write = [&](Nanos length) {
     scenario.run.length = length;
-    const LoadWork load = RunWithSeed(scenario, 1).metrics.load;
+    const LoadCounters load = RunWithSeed(scenario, 1).metrics.load;
     return double(load.syncs) / double(load.writes);
   };
   EXPECT_LT(syncs_per_write(600 * kMillisecond),

@@ -79,7 +79,7 @@ void ExpectSeen(const Drawn& drawn, const Seen& seen, std::size_t least,
     ++runs;
     RunOptions run;
     run.seed = seed;
-    run.oracles = false;
+    run.enables_oracles = false;
     const auto result = Run(scenario, run);
     ASSERT_TRUE(result.ok()) << seed << ": " << result.status();
     found = seen(*result);
@@ -122,7 +122,7 @@ TEST(FuzzerReaches, IoErrorsInEveryKindOfDiskOperation) {
     RunOptions run;
     run.seed = seed;
     run.until = scenario.run.length;
-    run.oracles = false;
+    run.enables_oracles = false;
     const auto result = sim::Run(scenario, run);
     ASSERT_TRUE(result.ok()) << seed << ": " << result.status();
     const LedgerEntry* const error = Effective(*result, "cold");

@@ -108,9 +108,10 @@ TEST(SwarmSettings, EverySettingIsRandomizedOrExplicitlyExempt) {
        {"workload.script_of", kScript}});
 }
 
-// Only wringerd has the options that have no setting: ReplicaOptions::committed
-// and once_durable, members_are_current, and gateway::Cluster::ReadNow. It also
-// starts each group in the first format; cluster.upgrade tests that format.
+// Only wringerd has the options that have no setting:
+// ReplicaOptions::known_committed and once_durable, members_are_current, and
+// gateway::Cluster::TryReadLocally. It also starts each group in the first
+// format; cluster.upgrade tests that format.
 TEST(SwarmSettings, EveryServerDefaultIsCoveredByFuzzing) {
   Scenario server;
   UseServerDefaults(&server);

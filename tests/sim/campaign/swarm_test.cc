@@ -31,7 +31,8 @@ Scenario DrawnWith(const std::vector<std::string>& settings,
                    std::uint64_t seed) {
   const ParseResult base = LoadSwarm("", settings);
   WR_CHECK_MSG(base.ok(), Render(base.diagnostics));
-  const ParseResult run = GenerateRun(*base.scenario, seed, {.probes = false});
+  const ParseResult run =
+      GenerateRun(*base.scenario, seed, {.makes_probe_runs = false});
   WR_CHECK_MSG(run.ok(), Render(run.diagnostics));
   return *run.scenario;
 }
@@ -45,7 +46,7 @@ TEST(Swarm, SameSeedGeneratesTheSameScenario) {
 TEST(Swarm, EveryGeneratedScenarioPassesValidation) {
   for (const bool beyond : {false, true}) {
     SwarmOptions options;
-    options.beyond = beyond;
+    options.beyond_tolerance = beyond;
     for (std::uint64_t seed = 1; seed <= 2 * kDraws; ++seed) {
       const Scenario drawn = DrawSwarm(seed, options);
       const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
@@ -120,8 +121,9 @@ TEST(Swarm, GeneratedClockDriftIsSafeForConfiguredLeaseReads) {
   int drifting = 0;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     const Scenario s =
-        *GenerateRun(*base.scenario, seed, {.probes = false}).scenario;
-    EXPECT_EQ(MayViolate(s, {FaultKind::kClockDrift}) & kLin, 0) << seed;
+        *GenerateRun(*base.scenario, seed, {.makes_probe_runs = false})
+             .scenario;
+    EXPECT_EQ(AllowedViolations(s, {FaultKind::kClockDrift}) & kLin, 0) << seed;
     drifting += s.clocks.drift.high > 0;
   }
   EXPECT_GT(drifting, 50);
@@ -152,7 +154,7 @@ TEST(Swarm, GeneratesEveryKindOfFaultTrigger) {
   }
   using Kind = FaultTrigger::Kind;
   EXPECT_EQ(kinds, (std::set{Kind::kAt, Kind::kMark, Kind::kEvent, Kind::kFault,
-                             Kind::kEnd, Kind::kCall}));
+                             Kind::kFaultEnd, Kind::kCall}));
   EXPECT_EQ(events,
             (std::set{FaultEvent::kWriteAcked, FaultEvent::kLeaderChanged,
                       FaultEvent::kDiskWrite, FaultEvent::kDiskSync,
@@ -216,7 +218,7 @@ TEST(Swarm, NeverCombinesWalBitRotWithClockFreezesOrIoErrors) {
 
 TEST(Swarm, LostWriteFaultsAreOptInAndFollowedByPowerLoss) {
   SwarmOptions options;
-  options.beyond = true;
+  options.beyond_tolerance = true;
   std::size_t lost = 0;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     Nanos end = 0;
@@ -263,7 +265,7 @@ TEST(Swarm, UserFaultsAndLinksStayValidInEveryGeneratedScenario) {
     ASSERT_TRUE(base.ok()) << Render(base.diagnostics);
     for (std::uint64_t seed = 1; seed <= 100; ++seed) {
       const ParseResult run =
-          GenerateRun(*base.scenario, seed, {.probes = false});
+          GenerateRun(*base.scenario, seed, {.makes_probe_runs = false});
       ASSERT_TRUE(run.ok()) << tables << seed << Render(run.diagnostics);
       const Scenario& drawn = *run.scenario;
       const ParseResult parsed = ParseScenario(DumpScenario(drawn), "drawn");
@@ -292,14 +294,15 @@ TEST(Swarm, SchedulesFaultsBeforeTheEndOfAShortRun) {
 bool HasDeadlyKind(Scenario s) {
   if (!s.faults.random) return false;
   for (const auto& [kind, fault] : RandomKindsOf(&*s.faults.random)) {
-    if (fault->weight > 0 && (MayViolate(s, {kind}) & kConv) != 0) return true;
+    if (fault->weight > 0 && (AllowedViolations(s, {kind}) & kConv) != 0)
+      return true;
   }
   return false;
 }
 
 TEST(Swarm, FaultsThatTheDesignCannotTolerateAreOptIn) {
   SwarmOptions options;
-  options.beyond = true;
+  options.beyond_tolerance = true;
   bool beyond_has_one = false;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
     EXPECT_FALSE(HasDeadlyKind(Drawn(seed))) << seed;
@@ -318,7 +321,7 @@ TEST(Swarm, EveryFeatureAppearsInAtLeastOnePercentOfRuns) {
     ++runs[s.tags.back()];
     runs["merges of sets"] +=
         load.mix.merge > 0 &&
-        Kv(s).replication.quorum.versions == VersionScheme::kMerge;
+        Kv(s).replication.quorum.versions == VersionScheme::kMergeCrdts;
     runs["transactions over groups"] +=
         transactions && Kv(s.cluster).groups > 1;
     runs["transactions on snapshots"] +=

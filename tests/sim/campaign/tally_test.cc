@@ -17,7 +17,7 @@ TEST(RunTally, KeepsMostSevereFailuresRegardlessOfArrivalOrder) {
       record.events = 10 * seed;
       tally.Add(record);
     }
-    const Bucket& bucket = tally.buckets.begin()->second;
+    const FailureBucket& bucket = tally.buckets.begin()->second;
     EXPECT_EQ(bucket.count, 5u);
     EXPECT_EQ(bucket.examples[0].seed, 4u);
     ASSERT_EQ(bucket.examples.size(), 3u);
@@ -115,7 +115,7 @@ TEST(RunTally, ShortestRunRepresentsItsFailureBucket) {
   record.events = 5000;
   EXPECT_FALSE(tally.Add(record));
   ASSERT_EQ(tally.buckets.size(), 1u);
-  const Bucket& bucket = tally.buckets.at(FailureName(record.signature));
+  const FailureBucket& bucket = tally.buckets.at(FailureName(record.signature));
   EXPECT_EQ(bucket.count, 3u);
   EXPECT_EQ(bucket.examples[0].seed, 2u);
 }
@@ -127,9 +127,10 @@ TEST(RunTally, ReportsFaultKindsThatFireOftenWithoutEffect) {
                    {"link", {10, 10, 0, 0}},
                    {"pause", {10, 10, 0, 10}}};
   tally.Add(record);
-  EXPECT_TRUE(tally.WithoutEffect(11).empty());
+  EXPECT_TRUE(tally.FaultKindsWithoutEffect(11).empty());
   tally.Add(record);
-  EXPECT_EQ(tally.WithoutEffect(20), std::vector<std::string>{"link"});
+  EXPECT_EQ(tally.FaultKindsWithoutEffect(20),
+            std::vector<std::string>{"link"});
 }
 
 RunRecord RecordOf(const std::string& lines) {

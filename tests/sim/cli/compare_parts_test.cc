@@ -19,13 +19,13 @@ TEST(ComparisonSettings, SeparatesWorkloadKeysFromDesignKeys) {
        {"workload.clients", "workload.keys.count", "workload.mix.get",
         "workload.pace", "workload.protocol", "faults.random", "clocks.drift",
         "run.length"}) {
-    EXPECT_TRUE(sim::IsLoad(load)) << load;
+    EXPECT_TRUE(sim::IsTestConditionKey(load)) << load;
   }
   for (const char* design :
        {"storage.engine", "replication.raft.election", "cluster.nodes",
         "workload.levels.read", "workload.levels.write", "workload.timeout",
         "workload.route", "network.regions", "disk.device", "wal.sync"}) {
-    EXPECT_FALSE(sim::IsLoad(design)) << design;
+    EXPECT_FALSE(sim::IsTestConditionKey(design)) << design;
   }
 }
 
@@ -62,7 +62,7 @@ TEST(ComparisonSummary, ListsFaultKindsThatWereNotTested) {
   const std::string power = TestedIn(
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"power-loss\", "
        "node = \"n1\", for = \"1s\" } ]\n"},
-      sim::BitOf(sim::FaultKind::kPowerLoss));
+      sim::FaultKindBit(sim::FaultKind::kPowerLoss));
   EXPECT_TRUE(
       absl::StrContains(power, "Faults planned for each run: 1 power-loss."));
   const std::size_t not_tried = power.find("Not tested: ");
@@ -74,8 +74,8 @@ TEST(ComparisonSummary, SlowCpuAndCrashesDoNotCoverOtherFaultKinds) {
   const std::string text = TestedIn(
       {"[faults]\ntimeline = [ { id = \"a\", at = \"1s\", do = \"slow-cpu\", "
        "node = \"n1\", factor = 2 } ]\nrandom.crash.weight = 1\n"},
-      sim::BitOf(sim::FaultKind::kSlowCpu) |
-          sim::BitOf(sim::FaultKind::kCrash));
+      sim::FaultKindBit(sim::FaultKind::kSlowCpu) |
+          sim::FaultKindBit(sim::FaultKind::kCrash));
   EXPECT_TRUE(
       absl::StrContains(text,
                         "Not tested: a power loss, a network partition, "
@@ -129,7 +129,7 @@ TEST(ComparedRuns, RoundTripThroughEncoding) {
       run.digest = ~std::uint64_t{0};
       run.ends_in_outage = !defect.empty();
       run.reads_blocked = dead != defect;
-      run.unmeasured = dead == defect;
+      run.expectation_unmeasured = dead == defect;
       const auto back = sim::DecodeComparedRun(sim::EncodeComparedRun(run));
       ASSERT_TRUE(back.ok()) << back.status();
       EXPECT_TRUE(*back == run);

@@ -54,9 +54,9 @@ RunRecord Other(RunRecord record) {
 // The stage of a mutant after one run whose clean run passed.
 std::string StageAfter(RunRecord record) {
   sim::ScoreBoard board({kAnywhere});
-  board.AddClean("", 1, Clean());
-  board.Add(0, 1, std::move(record));
-  return std::string(sim::StageName(board.Of(0)));
+  board.AddCleanRun("", 1, Clean());
+  board.AddMutantRun(0, 1, std::move(record));
+  return std::string(sim::StageName(board.ScoreOf(0)));
 }
 
 TEST(MutationScore, UnexecutedMutantIsReportedAsNotReached) {
@@ -84,12 +84,12 @@ TEST(MutationScore, MutantThatFailsARunIsReportedAsDetected) {
 TEST(MutationScore, MutantThatKillsTheWorkerCountsAsDetected) {
   for (const char* death : {"engine/crash", "engine/hang", "engine/memory"}) {
     sim::ScoreBoard board({kAnywhere});
-    board.AddClean("", 1, Clean());
+    board.AddCleanRun("", 1, Clean());
     RunRecord record;  // the worker died, so there are no counters
     record.verdict = RunVerdict::kFailed;
     record.signature.rule = death;
-    board.Add(0, 1, record);
-    const sim::MutantScore score = board.Of(0);
+    board.AddMutantRun(0, 1, record);
+    const sim::MutantScore score = board.ScoreOf(0);
     EXPECT_EQ(sim::StageName(score), "detected") << death;
     EXPECT_EQ(score.reached, 1u) << death;
     EXPECT_EQ(score.infected, 1u) << death;
@@ -99,14 +99,14 @@ TEST(MutationScore, MutantThatKillsTheWorkerCountsAsDetected) {
 TEST(MutationScore, CountsRunsOnlyUpToTheFirstDetectingSeed) {
   sim::ScoreBoard board({kAnywhere});
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
-    board.AddClean("", seed, Clean());
+    board.AddCleanRun("", seed, Clean());
   }
   // Add the runs in any order, because workers finish in any order.
-  board.Add(0, 4, Reaching(Failing("safety/phantom"), 1));
-  board.Add(0, 1, Clean());
-  board.Add(0, 3, Other(Reaching(Failing("safety/lost-ack"), 7)));
-  board.Add(0, 2, Other(Reaching(Clean(), 1)));
-  const sim::MutantScore score = board.Of(0);
+  board.AddMutantRun(0, 4, Reaching(Failing("safety/phantom"), 1));
+  board.AddMutantRun(0, 1, Clean());
+  board.AddMutantRun(0, 3, Other(Reaching(Failing("safety/lost-ack"), 7)));
+  board.AddMutantRun(0, 2, Other(Reaching(Clean(), 1)));
+  const sim::MutantScore score = board.ScoreOf(0);
   EXPECT_EQ(score.runs, 3u);
   EXPECT_EQ(score.reached, 2u);
   EXPECT_EQ(score.infected, 2u);
@@ -118,40 +118,40 @@ TEST(MutationScore, CountsRunsOnlyUpToTheFirstDetectingSeed) {
 
 TEST(MutationScore, SeedThatFailsWithoutTheMutantIsNotADetection) {
   sim::ScoreBoard board({kAnywhere});
-  board.AddClean("", 1, Failing("safety/lost-ack"));
-  board.AddClean("", 2, Inconclusive());
+  board.AddCleanRun("", 1, Failing("safety/lost-ack"));
+  board.AddCleanRun("", 2, Inconclusive());
   for (const std::uint64_t seed : {1u, 2u}) {
-    board.Add(0, seed, Other(Reaching(Failing("safety/lost-ack"), 1)));
+    board.AddMutantRun(0, seed, Other(Reaching(Failing("safety/lost-ack"), 1)));
   }
   EXPECT_FALSE(board.Detected(0));
-  EXPECT_EQ(sim::StageName(board.Of(0)), "infected");
-  EXPECT_EQ(board.Of(0).runs, 2u);
+  EXPECT_EQ(sim::StageName(board.ScoreOf(0)), "infected");
+  EXPECT_EQ(board.ScoreOf(0).runs, 2u);
 }
 
 TEST(MutationScore, IgnoresSeedUntilItsBaselineRunFinishes) {
   sim::ScoreBoard board({kAnywhere});
-  board.Add(0, 1, Reaching(Failing("safety/lost-ack"), 1));
+  board.AddMutantRun(0, 1, Reaching(Failing("safety/lost-ack"), 1));
   EXPECT_FALSE(board.Detected(0));
-  EXPECT_EQ(board.Of(0).runs, 0u);
-  board.AddClean("", 1, Clean());
+  EXPECT_EQ(board.ScoreOf(0).runs, 0u);
+  board.AddCleanRun("", 1, Clean());
   EXPECT_TRUE(board.Detected(0));
 }
 
 TEST(MutationScore, UsesTheBaselineRunOfTheSameReplicationModel) {
   sim::ScoreBoard board({kAnywhere, kOfRaft});
-  board.AddClean("", 1, Failing("safety/lost-ack"));
-  board.AddClean("raft", 1, Clean());
-  board.Add(0, 1, Failing("safety/lost-ack"));
-  board.Add(1, 1, Failing("safety/one-leader"));
+  board.AddCleanRun("", 1, Failing("safety/lost-ack"));
+  board.AddCleanRun("raft", 1, Clean());
+  board.AddMutantRun(0, 1, Failing("safety/lost-ack"));
+  board.AddMutantRun(1, 1, Failing("safety/one-leader"));
   EXPECT_FALSE(board.Detected(0));
   EXPECT_TRUE(board.Detected(1));
 }
 
 TEST(MutationScore, FailedBaselineRunsAreFalseAlarms) {
   sim::ScoreBoard board({kAnywhere, kOfRaft});
-  board.AddClean("", 1, Clean());
-  board.AddClean("", 2, Inconclusive());
-  board.AddClean("raft", 1, Failing("liveness/stuck"));
+  board.AddCleanRun("", 1, Clean());
+  board.AddCleanRun("", 2, Inconclusive());
+  board.AddCleanRun("raft", 1, Failing("liveness/stuck"));
   EXPECT_EQ(board.clean_runs(), 3u);
   EXPECT_EQ(board.clean_inconclusive(), 1u);
   const auto alarms = board.FalseAlarms();
@@ -166,10 +166,10 @@ TEST(MutationScore, FailedBaselineRunsAreFalseAlarms) {
 sim::ScoreBoard Ladder(std::size_t detected, std::size_t missed) {
   sim::ScoreBoard board(std::vector<Mutant>(detected + missed, kAnywhere));
   for (std::size_t seed = 1; seed <= detected; ++seed) {
-    board.AddClean("", seed, Clean());
+    board.AddCleanRun("", seed, Clean());
     for (std::size_t i = 0; i < detected + missed; ++i) {
       const bool shows = i < detected && seed == i + 1;
-      board.Add(i, seed, shows ? Failing("safety/lost-ack") : Clean());
+      board.AddMutantRun(i, seed, shows ? Failing("safety/lost-ack") : Clean());
     }
   }
   return board;
@@ -191,8 +191,8 @@ TEST(MutationScore, ReportsMedianAndP95RunsToDetection) {
 
 TEST(MutationScore, RunsToDetectionAreZeroWithoutDetections) {
   sim::ScoreBoard board({kAnywhere});
-  board.AddClean("", 1, Clean());
-  board.Add(0, 1, Clean());
+  board.AddCleanRun("", 1, Clean());
+  board.AddMutantRun(0, 1, Clean());
   EXPECT_EQ(board.MeasureDetectionCost().runs_median, 0u);
   EXPECT_EQ(board.MeasureDetectionCost().runs_p95, 0u);
 }
@@ -212,7 +212,7 @@ TEST(MutationScoreText, ShowsMissedMutantsAndRunsToDetection) {
 
 TEST(MutationScoreText, ShowsCommandToReproduceAFalseAlarm) {
   sim::ScoreBoard board({kOfRaft});
-  board.AddClean("raft", 9, Failing("liveness/stuck"));
+  board.AddCleanRun("raft", 9, Failing("liveness/stuck"));
   reports::Style style;
   style.ascii = true;
   const std::string text = ScoreText(board, {"a=b"}, style);

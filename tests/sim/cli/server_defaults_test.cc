@@ -30,14 +30,14 @@ TEST(ServerDefaults, MatchTheReplicaOptionsOfTheRealServer) {
   ASSERT_TRUE(real.ok()) << real.status();
   real->engine.lsm.open_tables = ours.engine.lsm.open_tables;
   const auto fields = [](const replica::ReplicaOptions& o) {
-    return std::tie(o.replication.model, o.replication.raft, o.log.wal,
-                    o.engine.engine, o.engine.journal, o.engine.wal,
-                    o.engine.checkpoint_bytes, o.engine.lsm, o.engine.btree,
-                    o.engine.sqlite, o.sessions.max_sessions, o.keeps_digest,
-                    o.checkpoint_bytes, o.checkpoint_entries, o.keep_log,
-                    o.scrub, o.overload_protection, o.keep_tombstones,
-                    o.limits.value_bytes, o.limits.backlog_entries,
-                    o.limits.apply_slice_entries, o.limits.read_fibers);
+    return std::tie(
+        o.replication.model, o.replication.raft, o.log.wal, o.engine.engine,
+        o.engine.journal, o.engine.wal, o.engine.checkpoint_bytes, o.engine.lsm,
+        o.engine.btree, o.engine.sqlite, o.sessions.max_sessions,
+        o.keeps_digest, o.checkpoint_bytes, o.checkpoint_entries, o.keep_log,
+        o.scrub_bytes_per_second, o.overload_protection, o.keep_tombstones,
+        o.limits.value_bytes, o.limits.backlog_entries,
+        o.limits.apply_slice_entries, o.limits.read_fibers);
   };
   EXPECT_EQ(fields(ours), fields(*real));
 }

@@ -31,13 +31,13 @@ class ShrinkText : public testing::Test {
     lose.nodes = {Target::Node(NodeId(1))};
     s.faults.timeline = {lose};
     Kv(s).wal.delay = 7 * kMillisecond;
-    tolerance_.faults = {{112 * kMillisecond, 131 * kMillisecond, false}};
-    tolerance_.operations = {{5 * kMillisecond, 90 * kMillisecond, true}};
-    tolerance_.any_value = {true};
+    tolerance_.fault_times = {{112 * kMillisecond, 131 * kMillisecond, false}};
+    tolerance_.operation_times = {{5 * kMillisecond, 90 * kMillisecond, true}};
+    tolerance_.fails_with_any_size = {true};
     shrunk_.complete = true;
     shrunk_.settings_dropped = {{"wal.sync", "\"every\"", "\"group\""}};
   }
-  ShrinkStory Story() const {
+  ShrinkReport Story() const {
     return {shrunk_,           tolerance_, failure_, trial_,
             "a write is gone", "x.toml",   0x5eed,   ""};
   }
@@ -53,13 +53,13 @@ TEST_F(ShrinkText, ShowsExemptNodesAndBridgeNodeOfAPartition) {
   cut.kind = FaultKind::kPartition;
   cut.partition.except = {Target::Of(Role::kClients)};
   cut.partition.bridge = Target::Node(NodeId(2));
-  const std::string text = NeededText(Story());
+  const std::string text = NeededStepsText(Story());
   EXPECT_NE(text.find("except clients"), std::string::npos) << text;
   EXPECT_NE(text.find("bridged by n2"), std::string::npos) << text;
 }
 
 TEST_F(ShrinkText, ListsRequiredStepsWithTheirAllowedRanges) {
-  const std::string text = NeededText(Story());
+  const std::string text = NeededStepsText(Story());
   EXPECT_NE(text.find("put k0 = v1"), std::string::npos) << text;
   EXPECT_NE(text.find("also fails at any later time; any value size"),
             std::string::npos)
@@ -73,7 +73,7 @@ TEST_F(ShrinkText, ListsRequiredStepsWithTheirAllowedRanges) {
 
 TEST_F(ShrinkText, IncompleteShrinkMarksNoSettingAsRequired) {
   shrunk_.complete = false;
-  EXPECT_EQ(NeededText(Story()).find("Needed:"), std::string::npos);
+  EXPECT_EQ(NeededStepsText(Story()).find("Needed:"), std::string::npos);
 }
 
 TEST_F(ShrinkText, ListsSettingsThatAreNotNeededToReproduce) {
@@ -100,7 +100,7 @@ TEST_F(ShrinkText, PlantedBugIsSavedWithAnExpectedViolation) {
 
 TEST_F(ShrinkText, UnexpectedViolationIsNotSavedAsExpected) {
   shrunk_.scenario.expect.violation = "safety/stale-read";
-  ShrinkStory story = Story();
+  ShrinkReport story = Story();
   auto read = ParseScenario(RegressionToml(story), "r.toml");
   ASSERT_TRUE(read.ok()) << settings::Render(read.diagnostics);
   EXPECT_FALSE(read.scenario->expect.violation);
@@ -120,7 +120,7 @@ TEST_F(ShrinkText, PlantedBugScenarioDropsConflictingExpectations) {
   s.expect.lost_acks = 0;
   s.expect.consistency = Consistency::kLinearizable;
   failure_.signature.rule = "safety/non-linearizable";
-  ShrinkStory story = Story();
+  ShrinkReport story = Story();
   story.other_violations = {"safety/lost-ack"};
   const auto read = ParseScenario(RegressionToml(story), "r.toml");
   EXPECT_TRUE(read.ok()) << settings::Render(read.diagnostics);

@@ -91,14 +91,14 @@ TEST_F(SweepOutcomeTest, RunsThatTestedNothingDoNotPass) {
   tally_ = Tally();
   AddRun("checks: nothing to check", &tally_);
   AddRun("checks: nothing to check", &tally_);
-  outcome_.untested = tally_.Untested();
+  outcome_.untested_scenarios = tally_.UntestedScenarios();
   EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_TRUE(Says("0 passed, 0 failed, 2 untested")) << Text();
   EXPECT_TRUE(Says("a.toml: 2 runs tested nothing; checks: nothing to check"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run tested anything"));
   // One run that tested something is enough for its scenario.
   AddRun("", &tally_);
-  outcome_.untested = tally_.Untested();
+  outcome_.untested_scenarios = tally_.UntestedScenarios();
   EXPECT_EQ(outcome_.exit_code(), kHeld);
   EXPECT_TRUE(Says("1 passed, 0 failed, 2 untested"));
 }
@@ -117,7 +117,7 @@ TEST_F(SweepOutcomeTest, ReportsChecksThatNoRunExercised) {
 
 TEST_F(SweepOutcomeTest, UnexecutedPlantedBugIsInconclusive) {
   AddRun("", &tally_);
-  outcome_.unreached = tally_.UnreachedMutants();
+  outcome_.unreached_mutants = tally_.UnreachedMutants();
   EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_TRUE(Says("a.toml: wal_ack_before_sync was planted, but no run"));
   EXPECT_TRUE(Says("INCONCLUSIVE   no run executed a planted bug"));
@@ -156,11 +156,12 @@ TEST_F(SweepOutcomeTest, OneInconclusiveRunMakesTheSweepInconclusive) {
 
 TEST_F(SweepOutcomeTest, AFaultWithoutEffectMakesTheSweepInconclusive) {
   tally_.faults["link"] = {30, 25, 0, 0};
-  outcome_.without_effect = tally_.WithoutEffect(kMinIdleFaults);
+  outcome_.without_effect = tally_.FaultKindsWithoutEffect(kMinIdleFaults);
   EXPECT_EQ(outcome_.exit_code(), kInconclusive);
   EXPECT_EQ(SweepVerdict(outcome_),
             "INCONCLUSIVE   fault link fired 25 times and never had an effect");
-  outcome_.steps = {{"a.toml", "late", 0, 5, "its trigger never occurred"}};
+  outcome_.missed_steps = {
+      {"a.toml", "late", 0, 5, "its trigger never occurred"}};
   EXPECT_TRUE(Says("never had an effect (and 1 more)"));
   for (const auto format : {SweepMarkdown, SweepJUnit}) {
     EXPECT_NE(format(outcome_).find("happened in 0 of 5 runs"),
@@ -176,7 +177,7 @@ TEST_F(SweepOutcomeTest, ExitCodePrefersFailuresOverToolErrors) {
   EXPECT_TRUE(Says("Lost: seed 5 "));
   AddFailure();
   EXPECT_EQ(outcome_.exit_code(), kFinding);
-  outcome_.unstable = {"lost-ack-0"};
+  outcome_.nondeterministic_runs = {"lost-ack-0"};
   EXPECT_EQ(outcome_.exit_code(), kNotDeterministic);
   outcome_.interrupted = true;
   EXPECT_EQ(outcome_.exit_code(), kInterrupted);
@@ -190,7 +191,7 @@ TEST_F(SweepOutcomeTest, AnIncompleteSweepFailsInJUnit) {
   std::vector<SweepOutcome> incomplete(3, outcome_);
   incomplete[0].interrupted = true;
   incomplete[1].lost = {{0, 5}};
-  incomplete[2].missing.emplace_back();
+  incomplete[2].missing_parts.emplace_back();
   for (const SweepOutcome& outcome : incomplete) EXPECT_TRUE(fails(outcome));
 }
 
@@ -227,7 +228,7 @@ TEST_F(SweepOutcomeTest, IgnoresCoverageProbesOfUnusedProtocols) {
 TEST_F(SweepOutcomeTest, SummaryIsAsciiOnAPlainTerminal) {
   AddFailure();
   outcome_.marks_missed = {"a.toml: wal.torn_tail"};
-  outcome_.unstable = {"x"};
+  outcome_.nondeterministic_runs = {"x"};
   for (const char c : Text()) {
     EXPECT_GE(c, 0);
   }

@@ -25,10 +25,10 @@ class Script {
     FileOperation& op = recording_.operations.emplace_back();
     op.kind = kind;
     op.file = file;
-    op.covers = recording_.operations.size() - 1;
+    op.covered_operations = recording_.operations.size() - 1;
     FileAttributes attributes;
     if (kind == Kind::kCreate || kind == Kind::kAttributes) {
-      op.data = Pack(attributes);
+      op.data = PackAttributes(attributes);
     }
     return op;
   }
@@ -43,11 +43,11 @@ class Script {
   void Rename(FileNumber file, const std::string& from, const std::string& to) {
     FileOperation& op = Add(Kind::kRename, file);
     op.path = from;
-    op.to = to;
+    op.new_path = to;
   }
   void EndSetup() {
     Add(Kind::kSyncAll);
-    recording_.setup = recording_.operations.size();
+    recording_.setup_operations = recording_.operations.size();
   }
   Recording& recording() { return recording_; }
 
@@ -169,8 +169,8 @@ TEST(ProgramCrashStates, BtrfsMayPersistRenameWhenAnotherFileIsSynced) {
   }
 }
 
-// The bytes are gone and the names are there: sync() writes the journal even if
-// the data of a file cannot be written.
+// The bytes are gone and the names are there: sync_description() writes the
+// journal even if the data of a file cannot be written.
 TEST(ProgramCrashStates, FailedGlobalSyncLosesFileContents) {
   Script script;
   script.EndSetup();
@@ -209,13 +209,13 @@ TEST(ProgramCrashStates, RetryingAFailedFsyncDoesNotRecoverData) {
 TEST(ProgramCrashStates, SuggestedDirectorySyncMakesRenameDurable) {
   Script script = SavedWithoutFolderSync();
   SmallestLoss loss;
-  loss.lost = {script.recording().operations.size() - 2};
-  loss.operation = script.recording().operations.size();
+  loss.lost_operations = {script.recording().operations.size() - 2};
+  loss.operations_done = script.recording().operations.size();
   const SuggestedFix cure = SuggestFix(script.recording(), loss);
-  EXPECT_EQ(cure.sync,
+  EXPECT_EQ(cure.sync_description,
             "sync the directory $WRINGER_DIR after the rename of new to state, "
             "before the acknowledgement");
-  ApplyEdit(cure.syncs, &script.recording());
+  ApplyEdit(cure.recording_edit, &script.recording());
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/state"),
             (std::set<std::string>{"new"}));
 }
@@ -229,11 +229,11 @@ TEST(ProgramCrashStates, SyncCoversOnlyWritesCompletedBeforeIt) {
   FileOperation& write = script.Add(Kind::kWrite, 1);
   write.path = "/log";
   write.data = "late";
-  script.Add(Kind::kSync, 1).covers = before;
+  script.Add(Kind::kSync, 1).covered_operations = before;
   script.Add(Kind::kAck).data = "written";
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
             (std::set<std::string>{"", std::string(4, '\0'), "late"}));
-  script.recording().operations[before + 1].covers = before + 1;
+  script.recording().operations[before + 1].covered_operations = before + 1;
   EXPECT_EQ(Possible(script.recording(), "ext4-ordered", "/log"),
             (std::set<std::string>{"late"}));
 }
@@ -245,7 +245,7 @@ TEST(ProgramCrashStates, RenameExchangeIsAtomic) {
   script.EndSetup();
   FileOperation& exchange = script.Add(Kind::kExchange, 1);
   exchange.path = "/a";
-  exchange.to = "/b";
+  exchange.new_path = "/b";
   script.Add(Kind::kAck).data = "done";
   const auto found = FindStates(script.recording(), {"ext4-ordered"});
   ASSERT_FALSE(found.empty());
@@ -284,7 +284,7 @@ TEST(ProgramCrashStates, SearchSamplesEachKindOfCrashPointFirst) {
 
 // Writes, syncs and renames of three files, of which the check reads "/a".
 Script RandomScript(std::uint64_t seed) {
-  RandomStream random(seed, Purpose("test.script"));
+  RandomStream random(seed, PurposeId("test.script"));
   Script script;
   std::map<std::string, FileNumber> files = {{"/a", 1}, {"/b", 2}, {"/c", 3}};
   for (const auto& [path, file] : files) script.Create(file, path, path);
@@ -322,8 +322,8 @@ TEST(ProgramCrashStates, PrunedSearchMatchesExhaustiveSearch) {
          {"ext4-ordered", "xfs-like", "btrfs", "posix-strict"}) {
       std::set<std::string> all;
       const auto replay = Replay::Start(recording, profile).value();
-      for (std::size_t n = recording.setup; n <= recording.operations.size();
-           ++n) {
+      for (std::size_t n = recording.setup_operations;
+           n <= recording.operations.size(); ++n) {
         ASSERT_TRUE(replay->RunUntil(n).ok());
         std::vector<CrashUnit> units = replay->disk().PendingUnits();
         const CrashStates states = LegalCrashStates(
@@ -352,7 +352,8 @@ TEST(ProgramCrashStates, TriesEverySinglePageLossDespiteSampling) {
   std::set<std::size_t> lost;
   for (const FoundState& crash :
        FindStates(script.recording(), {"xfs-like"}, ReadSet::Everything(), 2)) {
-    if (crash.lost == 1) lost.insert(crash.state.Read("/db")->find('o'));
+    if (crash.lost_unit_count == 1)
+      lost.insert(crash.state.Read("/db")->find('o'));
   }
   EXPECT_EQ(lost.size(), 20u);
 }
@@ -362,10 +363,10 @@ TEST(ProgramCrashStates, FileAttributesRoundTripThroughEncoding) {
   attributes.type = FileAttributes::Type::kLink;
   attributes.mode = 0751;
   attributes.user = 1000;
-  attributes.modified = 1'700'000'000'123'456'789;
+  attributes.modified_ns = 1'700'000'000'123'456'789;
   attributes.target = "../with:colon";
-  attributes.extended = {{"user.a", std::string("\0:1", 3)}, {"user.b", ""}};
-  EXPECT_EQ(Unpack(Pack(attributes)), attributes);
+  attributes.xattrs = {{"user.a", std::string("\0:1", 3)}, {"user.b", ""}};
+  EXPECT_EQ(UnpackAttributes(PackAttributes(attributes)), attributes);
 }
 
 }  // namespace

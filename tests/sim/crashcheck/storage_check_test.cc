@@ -16,7 +16,7 @@ StorageCheckOptions OptionsOf(const std::string& engine, bool journal = true) {
   StorageCheckOptions options;
   options.engine = TinyEngineOptions(engine, journal);
   options.operations = 8;
-  options.states = 12;
+  options.states_per_point = 12;
   return options;
 }
 
@@ -40,7 +40,7 @@ TEST_P(CrashCheck, EngineRecoversCorrectlyFromEveryCrashState) {
     const auto result = CheckStorage(OptionsOf(GetParam(), journal));
     ASSERT_TRUE(result.ok()) << result.status();
     EXPECT_FALSE(result->violation) << TextOf(*result->violation);
-    EXPECT_GE(result->count.points, 8u);
+    EXPECT_GE(result->count.crash_points, 8u);
     EXPECT_GT(result->count.recovery_points, 0u);
     EXPECT_GT(result->count.states, 20u);
   }
@@ -49,7 +49,7 @@ TEST_P(CrashCheck, EngineRecoversCorrectlyFromEveryCrashState) {
 TEST_P(CrashCheck, EngineRecoversCorrectlyOnARawDevice) {
   StorageCheckOptions options = OptionsOf(GetParam());
   options.file_system = "raw";
-  options.depth = 0;
+  options.max_nested_crashes = 0;
   const auto result = CheckStorage(options);
   ASSERT_TRUE(result.ok()) << result.status();
   EXPECT_FALSE(result->violation) << TextOf(*result->violation);
@@ -71,7 +71,7 @@ class PlantedBug : public testing::TestWithParam<Planted> {};
 TEST_P(PlantedBug, IsDetectedAndReproducible) {
   StorageCheckOptions options = OptionsOf("lsm");
   options.operations = 20;
-  options.depth = 0;
+  options.max_nested_crashes = 0;
   options.mutants = {GetParam().mutant};
   const auto result = CheckStorage(options);
   ASSERT_TRUE(result.ok()) << result.status();
@@ -85,7 +85,7 @@ TEST_P(PlantedBug, IsDetectedAndReproducible) {
   }
   EXPECT_TRUE(told) << TextOf(found);
 
-  options.only = found.path;
+  options.only_case = found.path;
   const auto again = CheckStorage(options);
   ASSERT_TRUE(again.ok()) << again.status();
   ASSERT_TRUE(again->violation);
@@ -112,12 +112,12 @@ TEST(CrashCheckPaths, FindsBugThatNeedsTwoPowerLosses) {
   options.mutants = {Mutant::kWalAppendAfterTornTail};
   const auto result = CheckStorage(options);
   ASSERT_TRUE(result.ok()) << result.status();
-  EXPECT_TRUE(result->unreached.empty());
+  EXPECT_TRUE(result->unreached_mutants.empty());
   ASSERT_TRUE(result->violation);
   EXPECT_EQ(result->violation->crashes.size(), 2u)
       << TextOf(*result->violation);
 
-  options.only = result->violation->path;
+  options.only_case = result->violation->path;
   const auto again = CheckStorage(options);
   ASSERT_TRUE(again.ok()) << again.status();
   ASSERT_TRUE(again->violation);
@@ -146,9 +146,9 @@ TEST(CrashPath, RoundTripsThroughText) {
 
 TEST(CrashCheckOptions, RejectsUnknownCrashPointAndFileSystem) {
   StorageCheckOptions options = OptionsOf("memory");
-  options.only = {{9999, 1}};
+  options.only_case = {{9999, 1}};
   EXPECT_TRUE(absl::IsNotFound(CheckStorage(options).status()));
-  options.only = {};
+  options.only_case = {};
   options.file_system = "ext5";
   EXPECT_TRUE(absl::IsInvalidArgument(CheckStorage(options).status()));
 }

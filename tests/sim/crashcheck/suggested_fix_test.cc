@@ -22,9 +22,9 @@ class Program {
     op.kind = kind;
     op.file = file;
     op.path = path;
-    op.to = to;
-    op.covers = recording.operations.size() - 1;
-    if (kind == Change::kCreate) op.data = Pack(FileAttributes());
+    op.new_path = to;
+    op.covered_operations = recording.operations.size() - 1;
+    if (kind == Change::kCreate) op.data = PackAttributes(FileAttributes());
     return op;
   }
   void WriteFile(FileNumber file, const std::string& path) {
@@ -47,10 +47,10 @@ std::size_t CountOf(const Recording& recording, Change kind) {
 // Adds the cure for the loss of operation `lost` before operation `trigger`.
 SuggestedFix ApplyFix(Program* program, std::size_t lost, std::size_t trigger) {
   SmallestLoss loss;
-  loss.lost = {lost};
-  loss.operation = trigger + 1;
+  loss.lost_operations = {lost};
+  loss.operations_done = trigger + 1;
   const SuggestedFix cure = SuggestFix(program->recording, loss);
-  ApplyEdit(cure.syncs, &program->recording);
+  ApplyEdit(cure.recording_edit, &program->recording);
   return cure;
 }
 
@@ -61,7 +61,7 @@ TEST(MissingSyncs, SuggestsFileSyncBeforeRename) {
     program.Add(Change::kRename, file, "/state.new", "/state");
   }
   program.Ack();
-  EXPECT_EQ(ApplyFix(&program, 2, 3).sync,
+  EXPECT_EQ(ApplyFix(&program, 2, 3).sync_description,
             "sync state.new before it is renamed to state");
   const auto& all = program.recording.operations;
   EXPECT_EQ(CountOf(program.recording, Change::kSync), 3u)
@@ -79,7 +79,7 @@ TEST(MissingSyncs, SuggestsFileSyncBeforeAcknowledgement) {
   program.Ack();
   program.Add(Change::kWrite, 1, "/log").data = "more";
   program.Ack();
-  EXPECT_EQ(ApplyFix(&program, 2, 3).sync,
+  EXPECT_EQ(ApplyFix(&program, 2, 3).sync_description,
             "sync log before the acknowledgement");
   EXPECT_EQ(CountOf(program.recording, Change::kSync), 2u);
   for (std::size_t i = 1; i < program.recording.operations.size(); ++i) {
@@ -95,20 +95,20 @@ TEST(MissingSyncs, InsertingASyncPreservesScopeOfExistingSyncs) {
   program.Add(Change::kRename, 1, "/a", "/b");
   program.Add(Change::kWrite, 1, "/b").data = "late";
   // Began before the last write was complete.
-  program.Add(Change::kSync, 1, "/b").covers = 4;
+  program.Add(Change::kSync, 1, "/b").covered_operations = 4;
   ApplyFix(&program, 3, 4);
   const auto& all = program.recording.operations;
   ASSERT_EQ(all.size(), 7u) << "a sync of the directory";
   EXPECT_EQ(all[4].kind, Change::kSyncDirectory);
   EXPECT_EQ(all[4].path, "/");
-  EXPECT_EQ(all.back().covers, all.size() - 2);
+  EXPECT_EQ(all.back().covered_operations, all.size() - 2);
 }
 
 TEST(MissingSyncs, SuggestsNoSyncForATornWrite) {
   Program program;
   program.WriteFile(1, "/f");
   const SuggestedFix cure = ApplyFix(&program, 2, 2);
-  EXPECT_EQ(cure.sync, "");
+  EXPECT_EQ(cure.sync_description, "");
   EXPECT_NE(cure.advice.find("can be torn"), std::string::npos);
   EXPECT_EQ(program.size(), 3u);
 }
@@ -121,7 +121,7 @@ TEST(MissingSyncs, GeneratedFileNamesShareOnePattern) {
 
 TEST(CrashOrder, TriesLosingAllUnsyncedDataAfterEachAckFirst) {
   Program program;
-  program.recording.setup = 0;
+  program.recording.setup_operations = 0;
   for (FileNumber file = 1; file <= 3; ++file) {
     program.WriteFile(file, "/f" + std::string(file, 'x'));
     program.Ack();
@@ -136,7 +136,7 @@ TEST(CrashOrder, TriesLosingAllUnsyncedDataAfterEachAckFirst) {
   }
   std::sort(acknowledgements.begin(), acknowledgements.end());
   EXPECT_EQ(acknowledgements, (std::vector<std::size_t>{1, 2, 3}));
-  EXPECT_EQ(found[0].file_systems, 3u) << "both allow it";
+  EXPECT_EQ(found[0].file_system_mask, 3u) << "both allow it";
 }
 
 TEST(CrashOrder, AnUnknownFileSystemIsAnError) {

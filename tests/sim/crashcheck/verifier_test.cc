@@ -39,12 +39,12 @@ class RealCommands : public testing::Test {
     TraceOptions options;
     options.command = command;
     options.directory = home_->directory();
-    options.acks = home_->acks();
+    options.acks_path = home_->acks();
     options.environment = home_->Environment("/");
-    options.failing = failing;
+    options.fault_plan = failing;
     options.timeout_seconds = seconds_max_;
     const int output = ::memfd_create("output", MFD_CLOEXEC);
-    options.output = output;
+    options.output_fd = output;
     Recording recording;
     const absl::Status traced = TraceProgram(options, &recording);
     EXPECT_TRUE(traced.ok()) << traced;
@@ -57,8 +57,8 @@ class RealCommands : public testing::Test {
   }
   static std::vector<OpKind> KindsOf(const Recording& recording) {
     std::vector<OpKind> kinds;
-    for (std::size_t i = recording.setup; i < recording.operations.size();
-         ++i) {
+    for (std::size_t i = recording.setup_operations;
+         i < recording.operations.size(); ++i) {
       kinds.push_back(recording.operations[i].kind);
     }
     return kinds;
@@ -71,7 +71,7 @@ class RealCommands : public testing::Test {
   Verifier Checks(const std::string& command, int seconds = 30) {
     VerifierOptions options;
     options.command = command;
-    options.home = home_->path();
+    options.work_directory = home_->path();
     options.environment = home_->Environment("/");
     options.timeout_seconds = seconds;
     return Verifier(options);
@@ -89,7 +89,7 @@ TEST_F(RealCommands, RecordsFileOperationsInOrder) {
                                  OpKind::kSync, OpKind::kRename, OpKind::kAck,
                                  OpKind::kRemove}));
   EXPECT_EQ(recording.exit_code, 0);
-  EXPECT_TRUE(recording.untracked.empty());
+  EXPECT_TRUE(recording.untracked_actions.empty());
 }
 
 TEST_F(RealCommands, PreexistingFilesCountAsSynced) {
@@ -97,9 +97,10 @@ TEST_F(RealCommands, PreexistingFilesCountAsSynced) {
   const Recording recording = Trace("echo more >> old");
   EXPECT_EQ(KindsOf(recording), std::vector<OpKind>{OpKind::kWrite});
   auto replay = Replay::Start(recording, "ext4-ordered").value();
-  ASSERT_TRUE(replay->RunUntil(recording.setup).ok());
+  ASSERT_TRUE(replay->RunUntil(recording.setup_operations).ok());
   EXPECT_EQ(replay->disk().SyncedImage().Read("/old").value(), "bytes");
-  EXPECT_EQ(DifferenceFrom(Replayed(recording), home_->directory()), "");
+  EXPECT_EQ(DescribeStateDifference(Replayed(recording), home_->directory()),
+            "");
 }
 
 TEST_F(RealCommands, FilesOutsideTheDirectoryAreNotRecorded) {
@@ -109,14 +110,15 @@ TEST_F(RealCommands, FilesOutsideTheDirectoryAreNotRecorded) {
 TEST_F(RealCommands, ReportsDifferencesBetweenReplayAndDirectory) {
   const DurableImage state = Replayed(Trace("echo x > f; mkdir d"));
   const std::string directory = home_->directory();
-  EXPECT_EQ(DifferenceFrom(state, directory), "");
+  EXPECT_EQ(DescribeStateDifference(state, directory), "");
   std::ofstream(directory + "/f") << "y\n";
-  EXPECT_TRUE(
-      absl::StartsWith(DifferenceFrom(state, directory), "/f has 2 bytes"));
+  EXPECT_TRUE(absl::StartsWith(DescribeStateDifference(state, directory),
+                               "/f has 2 bytes"));
   std::filesystem::remove(directory + "/f");
-  EXPECT_EQ(DifferenceFrom(state, directory), "/f exists only in the replay");
+  EXPECT_EQ(DescribeStateDifference(state, directory),
+            "/f exists only in the replay");
   std::ofstream(directory + "/new") << "";
-  EXPECT_EQ(DifferenceFrom(state, directory),
+  EXPECT_EQ(DescribeStateDifference(state, directory),
             "/new exists, but not in the replay");
 }
 
@@ -197,8 +199,8 @@ TEST_F(RealCommands, VerifierSeesCrashStateAndAcknowledgements) {
   Verifier verifier = Checks(
       "test \"$(cat f)\" = x && test \"$(stat -c %a f)\" = 600 && "
       "test \"$(cat $WRINGER_ACKS)\" = saved && test $PWD = $WRINGER_DIR");
-  EXPECT_TRUE(verifier.Check(state, "saved\n")->good);
-  EXPECT_FALSE(verifier.Check(state, "other\n")->good);
+  EXPECT_TRUE(verifier.Check(state, "saved\n")->passed);
+  EXPECT_FALSE(verifier.Check(state, "other\n")->passed);
 }
 
 TEST_F(RealCommands, TracksWhichFilesTheVerifierReads) {
@@ -206,19 +208,19 @@ TEST_F(RealCommands, TracksWhichFilesTheVerifierReads) {
       "mkdir d e; for f in a b c d/x e/y; do echo 1 > $f; done; ln -s e link"));
   Verifier verifier = Checks(
       "cat a link/y; test -s b; test -e missing; echo d/*; cat $WRINGER_ACKS");
-  ASSERT_TRUE(verifier.Check(state, "")->good);
+  ASSERT_TRUE(verifier.Check(state, "")->passed);
   const ReadSet& reads = verifier.reads();
-  ASSERT_FALSE(reads.everything());
+  ASSERT_FALSE(reads.may_read_everything());
   EXPECT_TRUE(reads.DependsOnBytes("/a") && reads.DependsOnBytes("/e/y"));
   EXPECT_TRUE(reads.DependsOnStatus("/b") && !reads.DependsOnBytes("/b"));
   EXPECT_TRUE(reads.DependsOnStatus("/link") &&
               reads.DependsOnStatus("/missing"));
   EXPECT_TRUE(reads.DependsOnName("/d/any") && !reads.DependsOnBytes("/d/x"));
   EXPECT_FALSE(reads.DependsOnName("/c"));
-  EXPECT_TRUE(reads.outside().contains(home_->acks()));
+  EXPECT_TRUE(reads.outside_files().contains(home_->acks()));
   Verifier moves = Checks("mv d f");
-  ASSERT_TRUE(moves.Check(state, "")->good);
-  EXPECT_TRUE(moves.reads().everything());
+  ASSERT_TRUE(moves.Check(state, "")->passed);
+  EXPECT_TRUE(moves.reads().may_read_everything());
 }
 
 TEST_F(RealCommands, OverlayMountPresentsTheSameCrashState) {
@@ -235,22 +237,22 @@ TEST_F(RealCommands, OverlayMountPresentsTheSameCrashState) {
   options.command =
       "test -f d && test $(cat changed) = new && test same -ef third && "
       "test -d f && mv f g && echo z >> same && test $(ls | wc -l) = 6";
-  options.home = home_->path();
+  options.work_directory = home_->path();
   options.environment = home_->Environment("/");
   options.base_directory = home_->base();
   auto replay = Replay::Start(recording, "ext4-ordered").value();
-  ASSERT_TRUE(replay->RunUntil(recording.setup).ok());
+  ASSERT_TRUE(replay->RunUntil(recording.setup_operations).ok());
   options.base = replay->disk().VisibleImage();
   std::filesystem::create_directory(options.base_directory);
   ASSERT_TRUE(WriteState(options.base, options.base_directory).ok());
   for (int i = 0; i < 2; ++i) {  // the first check leaves no trace
     const CheckOutcome verdict = Verifier(options).Check(state, "").value();
-    EXPECT_TRUE(verdict.good) << verdict.message;
+    EXPECT_TRUE(verdict.passed) << verdict.message;
   }
-  EXPECT_EQ(DifferenceFrom(options.base, options.base_directory), "");
+  EXPECT_EQ(DescribeStateDifference(options.base, options.base_directory), "");
   // The same changes, without an overlay.
   ASSERT_TRUE(WriteState(state, options.base_directory, options.base).ok());
-  EXPECT_EQ(DifferenceFrom(state, options.base_directory), "");
+  EXPECT_EQ(DescribeStateDifference(state, options.base_directory), "");
 }
 
 TEST_F(RealCommands, ReplayedFileHasTheMtimeOfItsLastWrite) {
@@ -260,8 +262,8 @@ TEST_F(RealCommands, ReplayedFileHasTheMtimeOfItsLastWrite) {
   const DurableImage state = WithModificationTimes(
       recording, recording.operations.size(), Replayed(recording));
   // As `make` sees it, old must be built again.
-  EXPECT_TRUE(Checks("test old -nt new").Check(state, "")->good);
-  EXPECT_TRUE(Checks("test $(stat -c %Y new) = 2000").Check(state, "")->good);
+  EXPECT_TRUE(Checks("test old -nt new").Check(state, "")->passed);
+  EXPECT_TRUE(Checks("test $(stat -c %Y new) = 2000").Check(state, "")->passed);
 }
 
 TEST_F(RealCommands, CachesVerdictByCrashStateAndAcks) {
@@ -269,7 +271,7 @@ TEST_F(RealCommands, CachesVerdictByCrashStateAndAcks) {
   const DurableImage other = Replayed(Trace("echo y > f"));
   Verifier verifier = Checks("true");
   EXPECT_EQ(verifier.CachedOutcome(state, "1\n"), nullptr);
-  verifier.CacheOutcome(state, "1\n", {.good = false, .message = "lost"});
+  verifier.CacheOutcome(state, "1\n", {.passed = false, .message = "lost"});
   ASSERT_NE(verifier.CachedOutcome(state, "1\n"), nullptr);
   EXPECT_EQ(verifier.CachedOutcome(state, "1\n")->message, "lost");
   EXPECT_EQ(verifier.CachedOutcome(state, "2\n"), nullptr);
@@ -280,15 +282,15 @@ TEST_F(RealCommands, ExtractsAcknowledgementsFromProgramOutput) {
   const std::string output = home_->path() + "/output";
   const int file = ::open(output.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   const auto printed =
-      PrintedAcks::Make("^saved ([0-9]+)", file, home_->acks()).value();
+      PrintedAckCollector::Make("^saved ([0-9]+)", file, home_->acks()).value();
   std::ofstream(output) << "saved 12 of 20\nloaded 13\nsaved 1";
-  printed->Copy();
+  printed->CopyNewAcks();
   std::ofstream(output, std::ios::app) << "4\n";
-  printed->Copy();
+  printed->CopyNewAcks();
   ::close(file);
   std::ifstream acks(home_->acks());
   EXPECT_EQ(std::string(std::istreambuf_iterator<char>(acks), {}), "12\n14\n");
-  EXPECT_FALSE(PrintedAcks::Make("(", file, home_->acks()).ok());
+  EXPECT_FALSE(PrintedAckCollector::Make("(", file, home_->acks()).ok());
 }
 
 TEST_F(RealCommands, ExtractsErrorMessageFromVerifierOutput) {
@@ -304,7 +306,7 @@ TEST_F(RealCommands, ExtractsErrorMessageFromVerifierOutput) {
   EXPECT_EQ(Checks("exit 7").Check(state, "")->message, "exit code 7");
   const CheckOutcome late =
       Checks("sleep 60", /*seconds=*/1).Check(state, "").value();
-  EXPECT_FALSE(late.good);
+  EXPECT_FALSE(late.passed);
   EXPECT_EQ(late.message, "timed out after 1 s (--verify-limit)");
 }
 
@@ -314,7 +316,7 @@ TEST_F(RealCommands, SavedCrashStateReproducesTheFailure) {
   saved.state = WithModificationTimes(recording, recording.operations.size(),
                                       Replayed(recording));
   saved.acknowledgements = "1\n";
-  saved.verify = "cat f; exit 1";
+  saved.verify_command = "cat f; exit 1";
   const std::string directory = home_->path() + "/saved";
   EXPECT_FALSE(IsSavedCase(directory));
   ASSERT_TRUE(SaveCase(saved, "what went wrong", directory).ok());
@@ -329,11 +331,11 @@ TEST_F(RealCommands, SavedCrashStateReproducesTheFailure) {
 TEST_F(RealCommands, VerifierExitCode125IsNotASandboxError) {
   const CheckOutcome failed =
       Checks("echo lost; exit 125").Check({}, "").value();
-  EXPECT_FALSE(failed.good);
+  EXPECT_FALSE(failed.passed);
   EXPECT_FALSE(failed.failed_to_start);
   VerifierOptions homeless;
   homeless.command = "true";
-  homeless.home = home_->path() + "/missing";
+  homeless.work_directory = home_->path() + "/missing";
   EXPECT_TRUE(Verifier(homeless).Check({}, "")->failed_to_start);
 }
 

@@ -16,7 +16,7 @@ class Recorder : public testing::Test {
   }
   reports::Tag TagOfRead(Slice value) {
     const OpIndex read = Begin(OpKind::kGet);
-    calls_.Read(read, kNoNode, value);
+    calls_.EndRead(read, kNoNode, value);
     return history_.op(read).observed_tag;
   }
 
@@ -26,9 +26,9 @@ class Recorder : public testing::Test {
 };
 
 TEST_F(Recorder, PendingDeleteExplainsAReadOfAMissingValue) {
-  calls_.Abandoned(Begin(OpKind::kDelete));
+  calls_.EndAsAbandoned(Begin(OpKind::kDelete));
   const OpIndex pending = Begin(OpKind::kDelete);
-  calls_.Failed(Begin(OpKind::kDelete), kNoNode, "refused");
+  calls_.EndAsFailed(Begin(OpKind::kDelete), kNoNode, "refused");
   EXPECT_EQ(TagOfRead(""), history_.op(pending).op_id);
 }
 

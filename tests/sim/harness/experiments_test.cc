@@ -26,7 +26,7 @@ class InterventionsTest : public testing::Test {
   std::vector<Ids> Withdrawn() const {
     std::vector<Ids> all;
     for (const Intervention& one : InterventionsFor(outage_, ledger_)) {
-      all.push_back(one.withdrawn);
+      all.push_back(one.withdrawn_faults);
     }
     return all;
   }
@@ -74,8 +74,8 @@ TEST_F(InterventionsTest, RerunOmitsFaultThatBeganWithTheOutage) {
   AddFault("crash", FaultKind::kCrash, 10, 30);
   const std::vector<Intervention> all = InterventionsFor(outage_, ledger_);
   ASSERT_EQ(all.size(), 2);
-  EXPECT_EQ(all[0].omitted, Ids{});
-  EXPECT_EQ(all[1].omitted, Ids{"crash"});
+  EXPECT_EQ(all[0].omitted_faults, Ids{});
+  EXPECT_EQ(all[1].omitted_faults, Ids{"crash"});
 }
 
 TEST_F(InterventionsTest, OutageExcusedByDataLossIsNotRerun) {
@@ -93,7 +93,7 @@ TEST_F(InterventionsTest, DetectsOutagesThatLastLongAfterTheFault) {
   EXPECT_TRUE(PersistsAfterTrigger(outage_, scenario, ledger_));
   AddFault("pause", FaultKind::kPause, 14, 15);
   EXPECT_FALSE(PersistsAfterTrigger(outage_, scenario, ledger_));
-  outage_.open = true;
+  outage_.lasted_to_end = true;
   EXPECT_TRUE(PersistsAfterTrigger(outage_, scenario, ledger_));
 }
 

@@ -34,12 +34,12 @@ NemesisFacts ProgramFacts(const Scenario& s) {
   for (std::uint32_t i = 1; i <= s.cluster.nodes; ++i)
     all.nodes.push_back(NodeId(i));
   return {.has_leader = true,
-          .leader_changes = true,
+          .has_failover = true,
           .has_guests = true,
           .has_connections = true,
           .services = {all},
           .handles_io_errors = true,
-          .long_fault = 12 * kSecond};
+          .long_fault_duration = 12 * kSecond};
 }
 
 std::vector<Site> UsualSites() {
@@ -93,10 +93,10 @@ std::int64_t PercentOf(const Faults& faults, Predicate is) {
 // ---- sites ----
 
 TEST(FaultSites, PathPatternsReplaceNumbersWithWildcards) {
-  EXPECT_EQ(PatternOf("wal/00a7-0001.log"), "wal/*-*.log");
-  EXPECT_EQ(PatternOf("db/meta.inf"), "db/meta.inf");
-  EXPECT_EQ(PatternOf("."), ".");
-  EXPECT_EQ(PatternOf("7/a/v2"), "*/a/*");
+  EXPECT_EQ(PathPatternOf("wal/00a7-0001.log"), "wal/*-*.log");
+  EXPECT_EQ(PathPatternOf("db/meta.inf"), "db/meta.inf");
+  EXPECT_EQ(PathPatternOf("."), ".");
+  EXPECT_EQ(PathPatternOf("7/a/v2"), "*/a/*");
   EXPECT_TRUE(MatchesPattern("wal/9-f3.log", "wal/*-*.log"));
   EXPECT_FALSE(MatchesPattern("wal/9-f3.log.tmp", "wal/*-*.log"));
   EXPECT_FALSE(MatchesPattern("db/meta.inf.tmp", "db/meta.inf"));
@@ -143,7 +143,7 @@ TEST(FaultSites, StableOrUnrelatedFileNamesAreNotMerged) {
 
 TEST(FaultSites, IoErrorAffectsOnlyTheTargetedKindOfSyscall) {
   const auto failing = [](const char* call, const char* file) {
-    return CallsAt({"", call, file}, {{"", "pwrite64", "db/a"}});
+    return IoCallsToFailAt({"", call, file}, {{"", "pwrite64", "db/a"}});
   };
   EXPECT_EQ(failing("pwrite64", "db/a"), IoCalls{.write = true});
   EXPECT_EQ(failing("pread64", "db/a"), IoCalls{.read = true});
@@ -164,11 +164,11 @@ void ExpectWellFormed(const Faults& faults, const Scenario& s) {
     EXPECT_LT(trigger.from.value_or(trigger.at), s.run.length) << fault.id;
     EXPECT_TRUE(!WaitsForFault(trigger) || ids.contains(trigger.fault));
     EXPECT_TRUE(ids.insert(fault.id).second) << fault.id;
-    EXPECT_EQ(fault.duration.has_value(), !InfoOf(fault.kind).instant);
+    EXPECT_EQ(fault.duration.has_value(), !InfoOf(fault.kind).is_instant);
     EXPECT_TRUE(!fault.duration || fault.duration->low > 0);
     EXPECT_TRUE(fault.kind != K::kStall || IsAtSite(fault));
     ForEachTarget(&fault, [&](const Target& target) {
-      if (target == Target::Of(Role::kSame)) {
+      if (target == Target::Of(Role::kTriggerNode)) {
         EXPECT_NE(trigger.kind, FaultTrigger::Kind::kAt);
       } else if (target.kind == Target::Kind::kNode && !IsClient(target.node)) {
         EXPECT_LE(target.node.value(), s.cluster.nodes);
@@ -275,7 +275,8 @@ TEST(FaultGenerator, GeneratesOnlyFaultKindsThatTheSystemSupports) {
   std::set<K> expected = of_any_code;
   expected.insert({K::kIoError, K::kShutdown, K::kResetConnections});
   EXPECT_EQ(KindsIn(subject.OfMany("wide")), expected);
-  subject.facts = {.services = subject.facts.services, .long_fault = kSecond};
+  subject.facts = {.services = subject.facts.services,
+                   .long_fault_duration = kSecond};
   EXPECT_EQ(KindsIn(subject.OfMany()), of_any_code);
   subject.beyond = true;
   expected = of_any_code;
@@ -344,7 +345,7 @@ TEST(FaultGenerator, RestartsSingleNodeLateAndSometimesDuringStartup) {
     const Faults faults = subject.Of(seed);
     first_starts += std::ranges::any_of(faults, MayHitFirstStart);
     const auto is_late_restart = [](const FaultSpec& fault) {
-      return InfoOf(fault.kind).causes >= NodeState::kCrashed &&
+      return InfoOf(fault.kind).resulting_state >= NodeState::kCrashed &&
              fault.trigger.at >= 5 * kSecond && !fault.trigger.service_clock;
     };
     EXPECT_TRUE(std::ranges::any_of(faults, is_late_restart)) << seed;

@@ -38,8 +38,8 @@ TEST(OutageDetection, OccasionalResponsesDoNotEndAnOutage) {
     const StreamCalls calls = CallsWithOutage(kOften, 5 * kSecond, 15 * kSecond,
                                               kMillisecond, one_in);
     EXPECT_EQ(calls.Outages(kWholeLoad, 4 * kSecond).empty(), one_in == 5);
-    EXPECT_FALSE(calls.Served({6 * kSecond, 7 * kSecond}));
-    EXPECT_TRUE(calls.Served({16 * kSecond, 17 * kSecond}));
+    EXPECT_FALSE(calls.MostCallsAnswered({6 * kSecond, 7 * kSecond}));
+    EXPECT_TRUE(calls.MostCallsAnswered({16 * kSecond, 17 * kSecond}));
   }
 }
 
@@ -66,7 +66,7 @@ TEST(OutageDetection, MessageLossExcusesOnlyAFewFailedRequests) {
   for (const Nanos every : {3 * kSecond, kOften}) {
     StreamCalls calls =
         CallsWithOutage(every, 3 * kSecond, 18 * kSecond, 3 * kSecond);
-    calls.AllowForLoss();
+    calls.TolerateMessageLoss();
     EXPECT_EQ(calls.Outages(kWholeLoad, 4 * kSecond).empty(), every != kOften);
   }
 }
@@ -85,7 +85,7 @@ TEST(OutageDetection, IdleIntervalIsNeitherAvailableNorAnOutage) {
   for (Nanos i = 0; i < 50; ++i) calls.Add(i, i + 1, false);
   calls.Sort();
   EXPECT_TRUE(calls.Outages(kWholeLoad, 4 * kSecond).empty());
-  EXPECT_FALSE(calls.Served({kSecond, 2 * kSecond}));
+  EXPECT_FALSE(calls.MostCallsAnswered({kSecond, 2 * kSecond}));
 }
 
 }  // namespace

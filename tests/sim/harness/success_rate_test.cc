@@ -21,7 +21,7 @@ struct Behavior {
 };
 
 CallsByStream Generate(std::uint64_t seed, Behavior before, Behavior after) {
-  RandomStream random(seed, Purpose("test"));
+  RandomStream random(seed, PurposeId("test"));
   CallsByStream streams;
   for (Nanos at = 0; at < kJudged.to_ns;) {
     const Behavior& now = at < kFault ? before : after;
@@ -40,7 +40,7 @@ int Failures(Behavior before, Behavior after, std::uint32_t nodes = 3) {
     const CallsByStream control = Generate(seed + 1000, before, before);
     const SuccessRate rate(run, kFault, 10 * kSecond, kSteady, true);
     bool worse = false;
-    for (Outage& suspect : rate.Suspects(run, kJudged)) {
+    for (Outage& suspect : rate.SuspectedOutages(run, kJudged)) {
       worse |= IsWorseThanControl(control, kJudged.to_ns, nodes, &suspect) &&
                !suspect.waiver && !IsBasedOnFewOutages(suspect);
     }
@@ -65,12 +65,12 @@ TEST(SuccessRate, BaselineThroughputExcludesBurstsAndPauses) {
     const LoadCurve curve(&workload);
     CallsByStream calls;
     for (Nanos at = 0; at < kJudged.to_ns;
-         at += curve.Stretch(at, at < kFault ? 20 * kMillisecond : gap)) {
+         at += curve.ScalePause(at, at < kFault ? 20 * kMillisecond : gap)) {
       calls[{}].Add(at, at + kMillisecond, true);
     }
     calls[{}].Sort();
     return SuccessRate(calls, kFault, 10 * kSecond, curve, true)
-        .Suspects(calls, kJudged)
+        .SuspectedOutages(calls, kJudged)
         .size();
   };
   EXPECT_EQ(suspects(8'000'000, 20 * kMillisecond), 0u);
@@ -88,7 +88,7 @@ TEST(SuccessRate, ToleratesHigherVariationInAClusterThanOnOneNode) {
 
 // Of the calls in `episode`, 70 % fail; of the others, `failures`.
 CallsByStream WithEpisode(reports::Interval episode, Ppm failures) {
-  RandomStream random(1, Purpose("test"));
+  RandomStream random(1, PurposeId("test"));
   CallsByStream streams;
   for (Nanos at = 0; at < kJudged.to_ns; at += 20 * kMillisecond) {
     const bool inside = at >= episode.from_ns && at < episode.to_ns;
@@ -103,7 +103,8 @@ TEST(SuccessRate, ErrorBurstAlsoSeenWithoutFaultsPasses) {
   const reports::Interval end{15 * kSecond, 20 * kSecond};
   const CallsByStream run = WithEpisode(end, 50'000);
   std::vector<Outage> suspects =
-      SuccessRate(run, kFault, 10 * kSecond, kSteady, true).Suspects(run, end);
+      SuccessRate(run, kFault, 10 * kSecond, kSteady, true)
+          .SuspectedOutages(run, end);
   ASSERT_FALSE(suspects.empty());
   const auto fails = [&](reports::Interval episode, Ppm failures) {
     Outage suspect = suspects[0];
@@ -133,7 +134,7 @@ TEST(SuccessRate, FailuresWithinOneOutageCountAsOneSample) {
         WithOutages(length_ms * kMillisecond, period_ms * kMillisecond);
     std::vector<Outage> suspects =
         SuccessRate(run, kFault, 10 * kSecond, kSteady, true)
-            .Suspects(run, kJudged);
+            .SuspectedOutages(run, kJudged);
     bool worse = false;
     bool often = false;
     for (Outage& suspect : suspects) {
@@ -176,7 +177,7 @@ NodeSample SampleWith(Nanos latency, std::uint64_t failures = 0) {
 TEST(SuccessRate, OneBriefOutageDoesNotMarkANodeAsDegraded) {
   const auto is_worse = [](std::uint64_t runs, std::uint64_t length) {
     NodeSample sample = SampleWith(kMillisecond, runs * length);
-    for (std::uint64_t i = 0; i < runs; ++i) sample.runs.Add(length);
+    for (std::uint64_t i = 0; i < runs; ++i) sample.failure_streaks.Add(length);
     return !DescribeDegradation(sample, SampleWith(kMillisecond)).empty();
   };
   EXPECT_FALSE(is_worse(1, 20));

@@ -51,7 +51,7 @@ TEST_F(Containers, SetuidAndSetgidFollowLinuxRules) {
             "setreuid: Operation not permitted, users 5 5 5, groups 6 6 6\n"
             "start: ok, users 5 5 5, groups 6 6 6\n");
   EXPECT_EQ(cluster.Shell(kN1, "probe peer"), "peer 70 71\n");
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 TEST_F(Containers, NodeWithoutAnImageRunsAsTheDefaultUser) {
@@ -153,18 +153,19 @@ TEST_F(HostPaths, OnlyContainerMountsCountAsHostFiles) {
   Write("/image/own/file");
   GuestNode node = Contained();
   node.container->mounts = {{"/project/app", "/srv"}};
-  GuestCluster cluster(1, {node},
-                       {.view = {.project = top_ + "/shop"}, .audit = true});
+  GuestCluster cluster(
+      1, {node},
+      {.host_view = {.project_directory = top_ + "/shop"}, .audit = true});
   cluster.Shell(kN1, "probe list /own");
   cluster.Shell(kN1, "probe list /srv");
   cluster.Shell(kN1, "probe change /srv/absent");
   const HostUsage& use = cluster.guests().audit().host_usage();
-  EXPECT_EQ(use.shown, StringSet{"/project/app"});
-  EXPECT_EQ(use.listed, StringSet{"/project/app"});
-  EXPECT_EQ(use.missing, StringSet{"/project/app/absent"});
-  EXPECT_EQ(use.opened, StringSet{});
-  EXPECT_TRUE(use.looked_up.contains("/project/app/code"));
-  EXPECT_FALSE(use.looked_up.contains("/own"));
+  EXPECT_EQ(use.exposed_paths, StringSet{"/project/app"});
+  EXPECT_EQ(use.listed_directories, StringSet{"/project/app"});
+  EXPECT_EQ(use.missing_paths, StringSet{"/project/app/absent"});
+  EXPECT_EQ(use.opened_files, StringSet{});
+  EXPECT_TRUE(use.looked_up_paths.contains("/project/app/code"));
+  EXPECT_FALSE(use.looked_up_paths.contains("/own"));
 }
 
 TEST_F(HostPaths, ProjectPathInGuestIsIndependentOfHostLocation) {
@@ -174,7 +175,7 @@ TEST_F(HostPaths, ProjectPathInGuestIsIndependentOfHostLocation) {
     Write(place + "/secret");
     GuestCluster cluster(
         1, {{}},
-        {.host_directories = {"/project/app"}, .view = {top_ + place}});
+        {.host_directories = {"/project/app"}, .host_view = {top_ + place}});
     EXPECT_EQ(
         cluster.Shell(kN1, "cd /project/app; pwd -P; cat settings; ls .."),
         "/project/app\n1\napp\n");
@@ -193,7 +194,7 @@ TEST_F(HostPaths, DetectsChangedFilesInAnotherProjectCopy) {
   Write("/second/app/changed", "2");
   GuestCluster cluster(
       1, {{}},
-      {.host_directories = {"/project/app"}, .view = {top_ + "/first"}});
+      {.host_directories = {"/project/app"}, .host_view = {top_ + "/first"}});
   cluster.Shell(kN1, "cat /project/app/*");
   const std::vector<HostFile> files = cluster.guests().audit().HostFiles();
   EXPECT_EQ(ChangedHostFiles(files, {top_ + "/first"}),
@@ -205,7 +206,7 @@ TEST_F(HostPaths, DetectsChangedFilesInAnotherProjectCopy) {
 TEST(DriverSupport, KillingACommandKillsOnlyItsDescendants) {
   GuestCluster cluster(1, {{.command = "sleep 2; echo main"}});
   Guests& guests = cluster.guests();
-  const CommandId victim = *guests.Run(
+  const CommandId victim = *guests.RunCommand(
       kN1, "(setsid sh -c 'sleep 1; echo orphan' &); sleep 1; echo parent");
   cluster.RunFor(kSecond / 2);
   guests.KillCommand(kN1, victim);

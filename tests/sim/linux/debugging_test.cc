@@ -103,7 +103,8 @@ TEST(CoreDumps, DumpingALiveProcessDoesNotChangeTheRun) {
     Debuggee cluster("race", {.audit = true});
     cluster.RunFor(5 * kMillisecond);
     if (dumps) {
-      EXPECT_EQ(cluster.guests().Dump(kN1, ScratchDirectory())->size(), 1u);
+      EXPECT_EQ(cluster.guests().DumpProcesses(kN1, ScratchDirectory())->size(),
+                1u);
     }
     EXPECT_EQ(cluster.Output(), "steps: 10\nsteps: 10\ndone\n");
     digests.push_back(cluster.guests().audit().full_digest());
@@ -150,12 +151,12 @@ TEST(Coverage, LaterRunsReportOnlyNewlyReachedFunctions) {
     return coverage.begin()->second.TakeNewlyReached();
   };
   auto first = run("", "done\n");
-  EXPECT_GE(first["work"].functions, 6u);
-  EXPECT_TRUE(first["work"].reached.empty());
-  EXPECT_FALSE(first[""].reached.empty());
+  EXPECT_GE(first["work"].function_count, 6u);
+  EXPECT_TRUE(first["work"].reached_functions.empty());
+  EXPECT_FALSE(first[""].reached_functions.empty());
   // Fork, and InChild in another process.
   auto second = run("fork", "child: 7\nchild: 7\ndone\n");
-  EXPECT_EQ(second["work"].reached.size(), 2u);
+  EXPECT_EQ(second["work"].reached_functions.size(), 2u);
   EXPECT_FALSE(second.contains("crash"));
   EXPECT_TRUE(run("fork", "child: 7\nchild: 7\ndone\n").empty());
 }
@@ -187,11 +188,11 @@ TEST(FunctionBreakpoints, CanSuspendAThreadAtFunctionEntry) {
                                 [](Slice name) { return name == "work::Step"; },
                             .on_function =
                                 [&](const FunctionEntry& entry) {
-                                  if (++entries == 4) ticket = entry.ticket;
+                                  if (++entries == 4) ticket = entry.hold_id;
                                   return entries == 4;
                                 }});
   cluster.RunFor(kSecond);
-  cluster.guests().Release(kN1, ticket);
+  cluster.guests().ReleaseHeldThread(kN1, ticket);
   EXPECT_EQ(cluster.Output(), "steps: 3\nsteps: 10\ndone\n");
   EXPECT_EQ(entries, 10);
 }
@@ -232,14 +233,15 @@ os.mkdir("/tmp/elsewhere")
     const auto site = std::ranges::find(
         kSiteSyscalls, Slice(SyscallName(number)), &SiteSyscall::name);
     if (site == kSiteSyscalls.end()) continue;
-    using enum SiteSyscall::File;
+    using enum SiteSyscall::FileArgument;
     // Those with a descriptor come first, while the file still has its name.
-    absl::StrAppend(
-        site->file == kDescriptor ? &script : &later, "call(", number, ", ",
-        site->file == kDescriptor ? "file, 0, 0, 0, 0, 0"
-        : site->file == kPath     ? "b\"d/f\", os.O_TRUNC, 0"
-                                  : "directory, b\"f\", os.O_TRUNC, 0, 0",
-        ")\n");
+    absl::StrAppend(site->file_argument == kDescriptor ? &script : &later,
+                    "call(", number, ", ",
+                    site->file_argument == kDescriptor ? "file, 0, 0, 0, 0, 0"
+                    : site->file_argument == kPath
+                        ? "b\"d/f\", os.O_TRUNC, 0"
+                        : "directory, b\"f\", os.O_TRUNC, 0, 0",
+                    ")\n");
     expected.insert(absl::StrCat(site->name, " d/f"));
   }
   script += later + "os.write(1, b\"printed\")'";
@@ -296,7 +298,7 @@ Nanos CpuTimeOfChildren() {
 TEST(CpuTime, GuestCpuTimeIsCountedAsChildProcessTime) {
   constexpr Nanos kLimit = 300 * kMillisecond;
   const Nanos before = CpuTimeOfChildren();
-  EXPECT_EQ(Debuggee("compute", {.compute_limit = kLimit}).Output(),
+  EXPECT_EQ(Debuggee("compute", {.max_cpu_without_syscall = kLimit}).Output(),
             "exit 137\n");
   EXPECT_GE(CpuTimeOfChildren() - before, kLimit);
 }

@@ -32,7 +32,7 @@ GuestCluster::GuestCluster(std::uint64_t seed, std::vector<GuestNode> nodes,
   for (const NodeId id : parties_) {
     DiskOptions disk = MakeDiskOptions("ext4-ordered", "sata-ssd").value();
     disk.seed = seed;
-    disk.disk = id.value();
+    disk.disk_id = id.value();
     GuestNode& node = nodes[id.value() - 1];
     node.runtime =
         runtimes_.emplace_back(std::make_unique<NodeRuntime>(&world_, id))
@@ -90,7 +90,7 @@ std::string GuestCluster::Finish(CommandId command) {
 }
 
 std::string GuestCluster::Shell(NodeId node, const std::string& command) {
-  return Finish(guests_->Run(node, command).value());
+  return Finish(guests_->RunCommand(node, command).value());
 }
 
 void GuestCluster::RunClient(std::function<void()> body) {

@@ -400,17 +400,17 @@ TEST_F(Images, BundleContainsOnlyFilesThatTheRunUsed) {
   fs::create_symlink("bin/shell", Path("project/app/shell"));
   const guest::HostUsage use{
       .view = {Path("project")},
-      .shown = {"/project/app"},
-      .opened = {"/project/app/main"},
-      .listed = {"/project/app/lib"},
-      .looked_up = {"/project/hidden", "/project/app/absent"}};
+      .exposed_paths = {"/project/app"},
+      .opened_files = {"/project/app/main"},
+      .listed_directories = {"/project/app/lib"},
+      .looked_up_paths = {"/project/hidden", "/project/app/absent"}};
   const Image image = *Load({{{"a", "1"}}});
   const auto contents =
       WriteBundle(Path("bundle"), "capsule", use, {image, image});
   ASSERT_TRUE(contents.ok()) << contents.status();
-  EXPECT_EQ(contents->files,
+  EXPECT_EQ(contents->file_sizes,
             (StringMap<std::uint64_t>{{"/project/app/main", 24}}));
-  EXPECT_EQ(contents->placeholders, 2u);
+  EXPECT_EQ(contents->placeholder_count, 2u);
   EXPECT_TRUE(IsBundle(Path("bundle")));
   EXPECT_FALSE(IsBundle(Path("project/hidden")));
 

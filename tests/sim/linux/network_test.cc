@@ -109,7 +109,7 @@ TEST(GuestUdp, SenderIsNotifiedOfAClosedRemotePort) {
   TwoMachines net;
   std::vector<Endpoint> refused;
   net.client->SetRefusalHandler(7, [&](Endpoint to) { refused.push_back(to); });
-  net.server->Receive({kAnyAddress, 53}, [](Endpoint, Slice) {});
+  net.server->StartReceiving({kAnyAddress, 53}, [](Endpoint, Slice) {});
   net.client->SendDatagram({kAnyAddress, 4000}, {kPort80.address, 53}, "x", 7);
   net.client->SendDatagram({kAnyAddress, 4001}, kPort80, "x");
   net.client->SendDatagram({kAnyAddress, 4000}, kPort80, "x", 7);
@@ -336,16 +336,16 @@ TEST(EtcdClient, FollowsAWatchAcrossCallsAndCompactions) {
        Revision(6), Revision(7)});
   net.Run([&] {
     EtcdClient etcd(&*net.client, {.servers = {kPort80}});
-    const EtcdChanges first = etcd.Changes(0).value();
-    EXPECT_EQ(first.compacted, 5);
+    const EtcdChanges first = etcd.ChangesSince(0).value();
+    EXPECT_EQ(first.compact_revision, 5);
     ASSERT_EQ(first.events.size(), 1u);
     EXPECT_EQ(first.events[0].value, "v");
     EXPECT_TRUE(absl::EndsWith(net.requests[2], R"("start_revision":5}})"));
-    const EtcdChanges second = etcd.Changes(6).value();
+    const EtcdChanges second = etcd.ChangesSince(6).value();
     ASSERT_EQ(second.events.size(), 1u);
     EXPECT_TRUE(second.events[0].deleted);
     EXPECT_EQ(second.events[0].revision, 6);
-    EXPECT_FALSE(etcd.Changes(7).ok());  // the event never comes
+    EXPECT_FALSE(etcd.ChangesSince(7).ok());  // the event never comes
     EXPECT_EQ(net.requests.size(), 5u);
   });
 }

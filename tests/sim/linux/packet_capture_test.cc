@@ -42,7 +42,7 @@ class PacketCaptureTest : public testing::Test {
 TEST_F(PacketCaptureTest, TcpSequenceNumbersMatchStreamOffsets) {
   const std::uint32_t syn = SequenceOf({.kind = Packet::Kind::kSyn});
   const std::string reply =
-      Send({.kind = Packet::Kind::kSynAck, .connection = 1}).at(0);
+      Send({.kind = Packet::Kind::kSynAck, .connection_id = 1}).at(0);
   EXPECT_EQ(Field(reply, kAck, 4), syn + 1);
   EXPECT_EQ(SequenceOf({.data = "abc"}), syn + 1);
   EXPECT_EQ(SequenceOf({.data = "abc"}), syn + 1) << "a retransmission";
@@ -50,7 +50,7 @@ TEST_F(PacketCaptureTest, TcpSequenceNumbersMatchStreamOffsets) {
   EXPECT_EQ(SequenceOf({.kind = Packet::Kind::kProbe}), syn + 3);
   EXPECT_EQ(SequenceOf({.offset = 3, .fin = true}), syn + 4);
   EXPECT_EQ(SequenceOf({.kind = Packet::Kind::kReset}), syn + 5);
-  EXPECT_NE(SequenceOf({.kind = Packet::Kind::kSyn, .connection = 2}), syn);
+  EXPECT_NE(SequenceOf({.kind = Packet::Kind::kSyn, .connection_id = 2}), syn);
 }
 
 TEST_F(PacketCaptureTest, SplitsLargeSegmentAndSetsFinOnLastPart) {

@@ -79,7 +79,7 @@ PartitionStory PartitionThePrimary(std::uint64_t seed, bool waits, bool audit) {
     for (const RedisReply& member : kept->items) missing.erase(member.text);
     story.lost = missing.size();
   });
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
   EXPECT_TRUE(std::any_of(
       cluster.lines.begin(), cluster.lines.end(), [](const OutputLine& line) {
         return absl::StrContains(line.text, "+switch-master");
@@ -182,7 +182,7 @@ std::size_t LostInAPowerLoss(GuestCluster& cluster) {
       lost += value->text != key;
     }
   });
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
   return lost;
 }
 

@@ -70,7 +70,7 @@ TEST_P(LikeTheRealKernel, OutputMatchesWithAndWithoutAuditing) {
   for (const bool audit : {false, true}) {
     GuestCluster cluster(1, {{}}, WithPrograms({.audit = audit}));
     EXPECT_EQ(cluster.Shell(kN1, command), expected);
-    EXPECT_TRUE(cluster.guests().unsupported().empty());
+    EXPECT_TRUE(cluster.guests().unsupported_features().empty());
     digests.push_back(cluster.guests().audit().digest());
   }
   EXPECT_EQ(digests[0], digests[1]);
@@ -99,7 +99,7 @@ TEST_P(PythonProbe, PrintsTheSameAsOnTheRealKernel) {
   ASSERT_TRUE(absl::EndsWith(expected, "done\n")) << expected;
   GuestCluster cluster(1, {{}}, {.host_directories = {folder}});
   EXPECT_EQ(cluster.Shell(kN1, command), expected);
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 INSTANTIATE_TEST_SUITE_P(Guests, PythonProbe,
@@ -265,10 +265,11 @@ TEST(GuestDeterminism, NeverPreemptsALoopThatMakesProgress) {
 }
 
 TEST(GuestDeterminism, ReportsThreadAndFunctionOfAnEndlessLoop) {
-  GuestCluster cluster(1, {{}},
-                       WithPrograms({.compute_limit = 100 * kMillisecond}));
+  GuestCluster cluster(
+      1, {{}}, WithPrograms({.max_cpu_without_syscall = 100 * kMillisecond}));
   EXPECT_EQ(cluster.Shell(kN1, Program("count")), "exit 137\n");
-  const std::vector<Unsupported> reported = cluster.guests().unsupported();
+  const std::vector<UnsupportedFeature> reported =
+      cluster.guests().unsupported_features();
   ASSERT_EQ(reported.size(), 1u);
   for (const char* part :
        {"n1, thread 2 \"guest_programs\"", "::CountForever in /"}) {
@@ -279,8 +280,9 @@ TEST(GuestDeterminism, ReportsThreadAndFunctionOfAnEndlessLoop) {
 TEST(GuestDeterminism, ReportsUnsupportedSyscalls) {
   GuestCluster cluster(1, {{}}, WithPrograms());
   EXPECT_EQ(cluster.Shell(kN1, Program("queue")), "msgget: ENOSYS\ndone\n");
-  const std::vector<Unsupported> expected = {{"guest_programs", "msgget", 1}};
-  EXPECT_EQ(cluster.guests().unsupported(), expected);
+  const std::vector<UnsupportedFeature> expected = {
+      {"guest_programs", "msgget", 1}};
+  EXPECT_EQ(cluster.guests().unsupported_features(), expected);
 }
 
 TEST(GuestDeterminism, DiskTracksChangesMadeThroughAbsoluteSymlinks) {
@@ -291,7 +293,7 @@ TEST(GuestDeterminism, DiskTracksChangesMadeThroughAbsoluteSymlinks) {
                     "mkdir link/e; : > /tmp/l/e/f; mv /proc/self/cwd/link/e/f "
                     "/tmp/l/../g"),
       "");
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
   cluster.guests().Kill(kN1);
   cluster.Start(kN1);
   EXPECT_EQ(cluster.Shell(kN1, "find d g"), "d\nd/e\ng\n");
@@ -311,11 +313,12 @@ TEST(GuestDeterminism, ProcFilesAreTheSameInEveryRun) {
 
 TEST(GuestCompatibility, EverySyscallAndLimitationIsDocumented) {
   const SyscallTable table = MakeSyscallTable();
-  const auto is_explained = [](const Support& support) {
-    return support.level == Support::Level::kSupported || *support.note != '\0';
+  const auto is_explained = [](const SupportStatus& support) {
+    return support.level == SupportStatus::Level::kSupported ||
+           *support.note != '\0';
   };
   for (const long number : KnownSyscalls()) {
-    const std::optional<Support> support = table.SupportOf(number);
+    const std::optional<SupportStatus> support = table.SupportOf(number);
     EXPECT_TRUE(support && is_explained(*support)) << SyscallName(number);
   }
   for (const SyscallTable::Feature& feature : table.features()) {
@@ -339,7 +342,7 @@ TEST(GuestCompatibility, RejectedSyscallsAreLoggedWithoutFailingTheRun) {
   GuestCluster cluster(1, {{}}, WithPrograms());
   cluster.Shell(kN1, Program("refusals"));
   std::vector<std::string> refused;
-  for (const Refusal& refusal : cluster.guests().refusals(kN1)) {
+  for (const RefusedRequest& refusal : cluster.guests().refusals(kN1)) {
     EXPECT_EQ(refusal.program, "guest_programs");
     refused.push_back(absl::StrCat(refusal.what, " ", refusal.error));
     if (refused.size() == 8) break;
@@ -350,7 +353,7 @@ TEST(GuestCompatibility, RejectedSyscallsAreLoggedWithoutFailingTheRun) {
       "IPv6 address 99",         "ioctl 0x1234 25",
       "message flag MSG_OOB 95", "socket option 9999 at level 6 92"};
   EXPECT_EQ(refused, expected);
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 TEST(GuestCompatibility, RejectsFileLeasesAndDnotifyWithoutFailingTheRun) {
@@ -359,12 +362,12 @@ TEST(GuestCompatibility, RejectsFileLeasesAndDnotifyWithoutFailingTheRun) {
     cluster.Shell(kN1,
                   "/usr/bin/python3 -BSc 'import fcntl; fcntl.fcntl(0, fcntl." +
                       command + ", 0)'");
-    const std::vector<Refusal> refusals = cluster.guests().refusals(kN1);
-    EXPECT_EQ(
-        std::ranges::count(refusals, "fcntl with " + command, &Refusal::what),
-        1);
+    const std::vector<RefusedRequest> refusals = cluster.guests().refusals(kN1);
+    EXPECT_EQ(std::ranges::count(refusals, "fcntl with " + command,
+                                 &RefusedRequest::what),
+              1);
   }
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 TEST(GuestCompatibility, UnixSocketRejectsReceiveLowWaterMark) {
@@ -375,7 +378,7 @@ for mark in 1, 2:
     try: print(socket(AF_UNIX).setsockopt(SOL_SOCKET, SO_RCVLOWAT, mark))
     except OSError as error: print(error.strerror)')"),
             "None\nProtocol not available\n");
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 // This is no probe, because root may do it on the real kernel.
@@ -395,7 +398,7 @@ TEST(GuestCompatibility, FallocateSupportsZeroRangeButNotCollapse) {
                     "fallocate -c -l 4096 f 2>/dev/null || echo refused; "
                     "tr '\\0' . < f; echo"),
       "refused\na..de...\n");
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 TEST(GuestCompatibility, DirectIoMustBeAlignedAsOnExt4) {
@@ -657,11 +660,11 @@ TEST(GuestMachine, TerminatesWhenTheSupervisorIsKilled) {
 }
 
 TEST(GuestMachine, ExplainsHowToEnableUserNamespaces) {
-  EXPECT_EQ(CheckMachine(), absl::OkStatus());
+  EXPECT_EQ(CheckHostCanRunGuests(), absl::OkStatus());
   const std::string message = AsPlainUser([] {
     // A user without a mapping in this namespace may make no further one.
     ::unshare(CLONE_NEWUSER);
-    return std::string(CheckMachine().message());
+    return std::string(CheckHostCanRunGuests().message());
   });
   EXPECT_TRUE(absl::StartsWith(message, "cannot create namespaces")) << message;
   EXPECT_TRUE(absl::StrContains(message, "In Docker")) << message;
@@ -694,7 +697,7 @@ TEST(GuestCommands, ReadStdinWriteOutputAndReportExitCode) {
   EXPECT_EQ(cluster.lines[1].at / kSecond, 5);
   EXPECT_TRUE(cluster.lines[2].is_stderr);
 
-  const CommandId counter = guests.Run(kN1, "wc -c").value();
+  const CommandId counter = guests.RunCommand(kN1, "wc -c").value();
   guests.WriteLine(counter, std::string(1'000'000, 'x'));
   guests.CloseInput(counter);
   EXPECT_EQ(cluster.Finish(counter), "1000001\n");
@@ -790,7 +793,7 @@ TEST(GuestFaults, AnAioWriteIsDurableOnlyOnceItHasCompleted) {
   for (const std::string moment : {"submitted: 1", "durable: 4"}) {
     GuestCluster cluster(1, {{}}, WithPrograms());
     cluster.Shell(kN1, "echo old > log; sync");
-    ASSERT_TRUE(cluster.guests().Run(kN1, Program("aio-log")).ok());
+    ASSERT_TRUE(cluster.guests().RunCommand(kN1, Program("aio-log")).ok());
     while (cluster.lines.empty() || cluster.lines.back().text != moment) {
       ASSERT_TRUE(cluster.world().RunOne());
     }
@@ -875,7 +878,7 @@ TEST(GuestFaults, DiskErrorsPropagateToTheProgram) {
   disk.StallUntil(until);
   cluster.Shell(kN1, "echo x >> a; sync a");
   EXPECT_GE(cluster.world().now(), until);
-  EXPECT_TRUE(cluster.guests().unsupported().empty());
+  EXPECT_TRUE(cluster.guests().unsupported_features().empty());
 }
 
 }  // namespace

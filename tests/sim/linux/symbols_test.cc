@@ -149,8 +149,8 @@ TEST(Symbols, UsesUnwindIndexToFindUnnamedFunctions) {
   EXPECT_EQ(Listing(table.functions()), "@0+32 write@32+16 @64+192");
   EXPECT_EQ(Listing(table.aliases()), "__write@32+16");
   EXPECT_TRUE(table.stripped());
-  EXPECT_EQ(table.At(kTextOffset + 47)->name, "write");
-  EXPECT_EQ(table.At(kTextOffset + 48), nullptr);
+  EXPECT_EQ(table.FunctionAt(kTextOffset + 47)->name, "write");
+  EXPECT_EQ(table.FunctionAt(kTextOffset + 48), nullptr);
 }
 
 TEST(Symbols, CorruptElfFilesYieldNoOutOfBoundsFunctions) {
@@ -204,8 +204,8 @@ TEST(Symbols, AStrippedProgramHasFunctionsWithoutNames) {
   EXPECT_TRUE(shell.stripped());
   ASSERT_GT(shell.functions().size(), 100u);
   const ElfFunction& one = shell.functions()[50];
-  EXPECT_EQ(shell.At(one.offset + one.size - 1), &one);
-  EXPECT_EQ(shell.At(0), nullptr);
+  EXPECT_EQ(shell.FunctionAt(one.offset + one.size - 1), &one);
+  EXPECT_EQ(shell.FunctionAt(0), nullptr);
 }
 
 }  // namespace

@@ -25,14 +25,14 @@ void ExpectRoundTrip(const Scenario& scenario, const std::string& what) {
 
 TEST(ScenarioDump, RandomScenariosRoundTrip) {
   for (std::uint64_t i = 0; i < kScenarios && !HasFailure(); ++i) {
-    RandomStream random(i, Purpose("test.scenario"));
+    RandomStream random(i, PurposeId("test.scenario"));
     ExpectRoundTrip(DrawScenario(&random), "scenario " + std::to_string(i));
   }
 }
 
 TEST(ScenarioDump, ShortFormRoundTrips) {
   for (std::uint64_t i = 0; i < kScenarios && !HasFailure(); ++i) {
-    RandomStream random(i, Purpose("test.scenario"));
+    RandomStream random(i, PurposeId("test.scenario"));
     const Scenario scenario = DrawScenario(&random);
     const ParseResult parsed = ParseScenario(DumpDifferences(scenario), "s");
     ASSERT_TRUE(parsed.ok()) << Render(parsed.diagnostics);
@@ -82,8 +82,8 @@ TEST(ScenarioDump, ShortFormListsOnlyNonDefaultSettings) {
 }
 
 TEST(ScenarioDump, DifferentSeedsGenerateDifferentTestScenarios) {
-  RandomStream a(1, Purpose("test.scenario"));
-  RandomStream b(2, Purpose("test.scenario"));
+  RandomStream a(1, PurposeId("test.scenario"));
+  RandomStream b(2, PurposeId("test.scenario"));
   EXPECT_FALSE(DrawScenario(&a) == DrawScenario(&b));
 }
 
@@ -115,8 +115,8 @@ TEST(ScenarioDump, IncludesTheSeedOfTheRun) {
 TEST(ScenarioDump, DifferentScenariosHaveDifferentDumps) {
   // A key that the dump forgets would hide a difference between two runs.
   for (std::uint64_t i = 0; i < kScenarios / 10; ++i) {
-    RandomStream one(i, Purpose("test.scenario"));
-    RandomStream two(i + 1, Purpose("test.scenario"));
+    RandomStream one(i, PurposeId("test.scenario"));
+    RandomStream two(i + 1, PurposeId("test.scenario"));
     const Scenario a = DrawScenario(&one);
     const Scenario b = DrawScenario(&two);
     EXPECT_EQ(a == b, DumpScenario(a) == DumpScenario(b));

@@ -24,21 +24,23 @@ TEST(FaultKinds, HaveUniqueNames) {
 
 TEST(FaultKinds, MilderVariantIsNeverMoreDestructive) {
   for (const FaultKindInfo& kind : kFaultKinds) {
-    if (!kind.milder) continue;
-    const FaultKindInfo& milder = InfoOf(*kind.milder);
-    EXPECT_LE(milder.causes, kind.causes) << kind.name;
+    if (!kind.milder_kind) continue;
+    const FaultKindInfo& milder = InfoOf(*kind.milder_kind);
+    EXPECT_LE(milder.resulting_state, kind.resulting_state) << kind.name;
     // The shrinker follows these links, so they must not form a cycle.
-    if (milder.causes == kind.causes) {
-      EXPECT_LT(*kind.milder, *FindName<FaultKind>(kind.name)) << kind.name;
+    if (milder.resulting_state == kind.resulting_state) {
+      EXPECT_LT(*kind.milder_kind, *FindName<FaultKind>(kind.name))
+          << kind.name;
     }
-    EXPECT_EQ(milder.hits, kind.hits) << kind.name;
+    EXPECT_EQ(milder.targets, kind.targets) << kind.name;
   }
 }
 
 TEST(FaultKinds, DescriptionsMentionTheirTarget) {
   for (const FaultKindInfo& kind : kFaultKinds) {
-    const bool on_nodes = kind.hits == FaultTargets::kNodes;
-    const std::string now = absl::Substitute(kind.words.now, "NODES", "TARGET");
+    const bool on_nodes = kind.targets == FaultTargets::kNodes;
+    const std::string now =
+        absl::Substitute(kind.phrases.present, "NODES", "TARGET");
     EXPECT_TRUE(absl::StrContains(now, "NODES") ||
                 absl::StrContains(now, "TARGET"))
         << now;
@@ -51,16 +53,16 @@ TEST(FaultKinds, AcceptDurationAndNodeKeysOnlyWhereApplicable) {
   for (std::size_t i = 0; i < kFaultKindCount; ++i) {
     const std::uint64_t bit = std::uint64_t{1} << i;
     const FaultKindInfo& kind = kFaultKinds[i];
-    EXPECT_EQ(rows.Find("for", bit) != nullptr, !kind.instant) << kind.name;
+    EXPECT_EQ(rows.Find("for", bit) != nullptr, !kind.is_instant) << kind.name;
     EXPECT_EQ(rows.Find("node", bit) != nullptr,
-              kind.hits == FaultTargets::kNodes)
+              kind.targets == FaultTargets::kNodes)
         << kind.name;
   }
 }
 
 TEST(FaultKinds, AffectOnlyNodeStateThatSurvivedEarlierFaults) {
   const auto hits = [](FaultKind kind, FaultKind outage) {
-    return InfoOf(kind).reaches >= InfoOf(outage).causes;
+    return InfoOf(kind).worst_affected_state >= InfoOf(outage).resulting_state;
   };
   EXPECT_TRUE(hits(FaultKind::kPowerLoss, FaultKind::kCrash));  // page cache
   EXPECT_FALSE(hits(FaultKind::kCrash, FaultKind::kPowerLoss));

@@ -74,7 +74,7 @@ TEST(FaultParsing, FaultCanBeTriggeredByAnotherFault) {
   ASSERT_TRUE(result.ok()) << Render(result.diagnostics);
   const auto& timeline = result.scenario->faults.timeline;
   EXPECT_EQ(timeline[1].trigger.kind, FaultTrigger::Kind::kFault);
-  EXPECT_EQ(timeline[2].trigger.kind, FaultTrigger::Kind::kEnd);
+  EXPECT_EQ(timeline[2].trigger.kind, FaultTrigger::Kind::kFaultEnd);
   EXPECT_EQ(timeline[2].faults, std::vector<std::string>{"b"});
 }
 
@@ -118,7 +118,7 @@ TEST(FaultParsing, ParsesRaftMembershipChange) {
       "  { id = \"f\", at = \"1s\", do = \"membership\", node = \"n3\", "
       "action = \"remove\" },\n]\n");
   ASSERT_TRUE(result.ok()) << Render(result.diagnostics);
-  EXPECT_EQ(result.scenario->faults.timeline[0].membership,
+  EXPECT_EQ(result.scenario->faults.timeline[0].membership_action,
             MembershipAction::kRemove);
 }
 
@@ -131,7 +131,7 @@ TEST(FaultParsing, SetVotersWarnsWithoutJointConsensus) {
   const ParseResult result = Parse(head + row);
   ASSERT_TRUE(result.ok()) << Render(result.diagnostics);
   EXPECT_TRUE(result.diagnostics.empty()) << Render(result.diagnostics);
-  EXPECT_EQ(result.scenario->faults.timeline[0].membership,
+  EXPECT_EQ(result.scenario->faults.timeline[0].membership_action,
             MembershipAction::kSetVoters);
   EXPECT_EQ(result.scenario->faults.timeline[0].nodes.size(), 2u);
   // A leader that may change one voter at a time is likely to refuse.

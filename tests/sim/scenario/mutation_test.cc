@@ -73,7 +73,7 @@ void MutateOnce(RandomStream* random, const std::vector<std::string>& seeds,
 TEST(ScenarioParserFuzz, MutatedFilesParseOrProduceDiagnostics) {
   const std::vector<std::string> seeds = Seeds();
   ASSERT_GT(seeds.size(), 40u);
-  RandomStream random(1, Purpose("test.mutation"));
+  RandomStream random(1, PurposeId("test.mutation"));
   std::size_t accepted = 0;
   for (std::uint64_t i = 0; i < kMutations; ++i) {
     std::string text = seeds[random.Below(seeds.size())];
@@ -99,7 +99,7 @@ TEST(ScenarioParserFuzz, MutatedFilesParseOrProduceDiagnostics) {
 }
 
 TEST(ScenarioParserFuzz, MutatedOverridesParseOrProduceDiagnostics) {
-  RandomStream random(2, Purpose("test.mutation"));
+  RandomStream random(2, PurposeId("test.mutation"));
   const std::vector<std::string> seeds = {"replication.model=raft",
                                           "faults.timeline.0.at=3s",
                                           "seed=0x7",

@@ -29,7 +29,7 @@ class Draw {
     return low + In(0, (high - low) >> cut);
   }
   bool Coin() { return random_.Chance(500'000); }
-  Ppm Share() { return Small(0, kAlways); }
+  Ppm Share() { return Small(0, kAlwaysPpm); }
   template <typename E>
   E Any() {
     E out{};
@@ -197,9 +197,9 @@ void DrawWorkload(Draw* d, Scenario* s) {
   w.clients = d->Small(1, 64);
   w.keys.count = static_cast<std::uint64_t>(d->Wide(1, 1'000'000));
   if (d->Coin()) {
-    w.keys.pick = {KeyPick::Kind::kZipf, d->Small(1, 9'999'999)};
+    w.keys.pick = {KeyDistribution::Kind::kZipf, d->Small(1, 9'999'999)};
   } else if (d->Coin()) {
-    w.keys.pick.kind = KeyPick::Kind::kAscending;
+    w.keys.pick.kind = KeyDistribution::Kind::kAscending;
   }
   w.values = d->RangeIn<std::uint64_t>(8, 1 << 20);
   w.mix = {d->Small(1, 99), d->Small(0, 99), d->Small(0, 99), d->Small(0, 99),
@@ -210,7 +210,7 @@ void DrawWorkload(Draw* d, Scenario* s) {
               {0, 0},
               static_cast<std::uint64_t>(d->Wide(1, 10'000'000))};
   } else {
-    w.pace.think = d->RangeIn<Nanos>(0, kSecond);
+    w.pace.think_time = d->RangeIn<Nanos>(0, kSecond);
   }
   if (d->Coin()) {
     w.levels.read = {ReadLevelSpec::Kind::kBounded, d->Wide(1, kSecond)};
@@ -325,7 +325,7 @@ void DrawParameters(Draw* d, const Scenario& s, FaultSpec* f) {
       }
       break;
     case FaultKind::kMembership:
-      f->membership = d->Any<MembershipAction>();
+      f->membership_action = d->Any<MembershipAction>();
       break;
     default:
       DrawDiskParameters(d, s, f);
@@ -345,8 +345,8 @@ void DrawTrigger(Draw* d, const Scenario& s, FaultTrigger* t) {
       t->event = d->Any<FaultEvent>();
       break;
     case 2:
-      t->kind =
-          d->Coin() ? FaultTrigger::Kind::kFault : FaultTrigger::Kind::kEnd;
+      t->kind = d->Coin() ? FaultTrigger::Kind::kFault
+                          : FaultTrigger::Kind::kFaultEnd;
       t->fault = "f0";
       break;
     case 3:
@@ -358,7 +358,7 @@ void DrawTrigger(Draw* d, const Scenario& s, FaultTrigger* t) {
       return;
   }
   const bool once = t->kind == FaultTrigger::Kind::kFault ||
-                    t->kind == FaultTrigger::Kind::kEnd;
+                    t->kind == FaultTrigger::Kind::kFaultEnd;
   t->count = once ? 1 : d->Small(1, 9);
   t->after = d->Wide(0, kSecond);
   if (d->Coin()) {
@@ -424,7 +424,7 @@ void DrawExpectations(Draw* d, Scenario* s) {
   }
   e.sessions = d->Flags<SessionGuarantees>();
   if (d->Coin()) {
-    if (DesignOf(*s).CopiesOfAKey(*s) > 1) {
+    if (DesignOf(*s).ReplicationFactor(*s) > 1) {
       e.converges = d->Wide(0, s->run.settle);
     }
     e.staleness = d->Wide(0, kSecond);
@@ -464,7 +464,7 @@ void DrawExpectations(Draw* d, Scenario* s) {
   if (!e.violation && d->Coin()) {
     s->regression =
         RegressionSpec{"safety/stale-read", d->Text(), d->Text(), {"a.toml"}};
-    s->known = KnownSpec{
+    s->known = KnownFailuresSpec{
         d->Text(), 150'000, {{.rule = "safety/stale-read", .name = d->Text()}}};
   }
 }

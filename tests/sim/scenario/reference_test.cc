@@ -45,10 +45,10 @@ TEST(ScenarioSchema, EveryKeyHasATypeAndDescription) {
     ++rows;
     EXPECT_FALSE(f.key.empty());
     EXPECT_FALSE(f.type.empty()) << f.key;
-    EXPECT_FALSE(table.about.empty()) << f.key;
+    EXPECT_FALSE(table.description.empty()) << f.key;
     EXPECT_TRUE(table.defaults != nullptr) << f.key;
     if (f.form != Field::Form::kTable) {
-      EXPECT_FALSE(f.about.empty()) << f.key;
+      EXPECT_FALSE(f.description.empty()) << f.key;
     }
   });
   EXPECT_GT(rows, 150u);

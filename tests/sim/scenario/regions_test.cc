@@ -22,7 +22,7 @@ TEST(Regions, PresetDefinesZonesAndLatencies) {
   const ParseResult read = ParseScenario(kFile, "regions.toml");
   ASSERT_TRUE(read.ok());
   const Scenario& s = *read.scenario;
-  ASSERT_EQ(s.cluster.zones.size(), kRegions);
+  ASSERT_EQ(s.cluster.zones.size(), kRegionCount);
   EXPECT_EQ(s.cluster.zones[0].nodes, (std::vector{NodeId(1), NodeId(4)}));
   ASSERT_NE(TopologyOf(s), nullptr);
   EXPECT_EQ(TopologyOf(s)->name, "three-continents");

@@ -75,14 +75,15 @@ TEST(ScenarioFile, ParsesWorkloadSettings) {
       "pace = \"open 500/s\"\nvalues = \"16B..4KiB\"\n"
       "mix = { delete = 3 }\n"
       "levels = { read = \"bounded(100ms)\", write = \"k(2)\" }\n");
-  EXPECT_EQ(s.workload.keys.pick, (KeyPick{KeyPick::Kind::kZipf, 1'250'000}));
+  EXPECT_EQ(s.workload.keys.pick,
+            (KeyDistribution{KeyDistribution::Kind::kZipf, 1'250'000}));
   EXPECT_EQ(s.workload.pace.kind, PaceSpec::Kind::kOpen);
   EXPECT_EQ(s.workload.pace.per_second, 500u);
   EXPECT_EQ(s.workload.values, (SizeRange{16, 4096}));
   EXPECT_EQ(s.workload.mix.del, 3u);
   EXPECT_EQ(s.workload.levels.read.staleness, 100 * kMillisecond);
   EXPECT_EQ(s.workload.levels.write.copies, 2u);
-  EXPECT_EQ(Parsed("[workload]\npace = \"closed\"\n").workload.pace.think,
+  EXPECT_EQ(Parsed("[workload]\npace = \"closed\"\n").workload.pace.think_time,
             (NanosRange{0, 0}));
 }
 

@@ -48,16 +48,16 @@ TEST(ReplayCapsule, IsSelfContainedAndReproducesTheDigest) {
 TEST(ReplayCapsule, ReplayMatchesAllDigestCheckpoints) {
   const RunResult result = RunOf(Crashing(), 9);
   const Scenario capsule = CapsuleOf(Crashing(), result);
-  const auto trail = TrailOf(*capsule.capsule);
+  const auto trail = DigestTrailOf(*capsule.capsule);
   ASSERT_TRUE(trail.ok());
-  EXPECT_GT(trail->marks.size(), 3u);
+  EXPECT_GT(trail->checkpoints.size(), 3u);
   EXPECT_FALSE(FirstDifference(*trail, RunOf(capsule, 9), false));
 }
 
 TEST(ReplayCapsule, LocatesDivergenceBetweenTwoCheckpoints) {
   const RunResult result = RunOf(Crashing(), 9);
   Scenario capsule = CapsuleOf(Crashing(), result);
-  const auto trail = TrailOf(*capsule.capsule);
+  const auto trail = DigestTrailOf(*capsule.capsule);
   ASSERT_TRUE(trail.ok());
   // The run is equal for two seconds; then another fault happens.
   FaultSpec late;
@@ -70,7 +70,7 @@ TEST(ReplayCapsule, LocatesDivergenceBetweenTwoCheckpoints) {
   ASSERT_TRUE(window);
   EXPECT_GT(window->after, 0u);
   EXPECT_LE(window->last - window->after, 4096u);
-  for (const DigestMark& mark : trail->marks) {
+  for (const DigestCheckpoint& mark : trail->checkpoints) {
     if (mark.at < 2 * kSecond) {
       EXPECT_GE(window->after, mark.event_number);
     }
@@ -81,10 +81,10 @@ TEST(ReplayCapsule, LocatesDivergenceBetweenTwoCheckpoints) {
 TEST(ReplayCapsule, PartialReplayIsComparedUpToItsStopTime) {
   const RunResult result = RunOf(Crashing(), 9);
   const Scenario capsule = CapsuleOf(Crashing(), result);
-  const auto trail = TrailOf(*capsule.capsule);
+  const auto trail = DigestTrailOf(*capsule.capsule);
   ASSERT_TRUE(trail.ok());
   const RunResult part = RunOf(capsule, 9, 1 * kSecond);
-  EXPECT_EQ(part.end, RunEnd::kStopped);
+  EXPECT_EQ(part.end_reason, RunEnd::kStopped);
   EXPECT_LT(part.events, result.events);
   EXPECT_FALSE(FirstDifference(*trail, part, true));
   EXPECT_TRUE(FirstDifference(*trail, part, false));
@@ -93,12 +93,12 @@ TEST(ReplayCapsule, PartialReplayIsComparedUpToItsStopTime) {
 TEST(ReplayCapsule, RejectsMalformedDigestsAndCheckpoints) {
   CapsuleSpec capsule;
   capsule.digest = "0123456789abcdef";
-  EXPECT_TRUE(TrailOf(capsule).ok());
+  EXPECT_TRUE(DigestTrailOf(capsule).ok());
   capsule.checkpoints = {"4096.17"};
-  EXPECT_FALSE(TrailOf(capsule).ok());
+  EXPECT_FALSE(DigestTrailOf(capsule).ok());
   capsule.checkpoints.clear();
   capsule.digest = "0123";
-  EXPECT_FALSE(TrailOf(capsule).ok());
+  EXPECT_FALSE(DigestTrailOf(capsule).ok());
 }
 
 TEST(ReplayCapsule, StaysSmallForLongRuns) {

@@ -37,7 +37,7 @@ TEST(MinimalSubset, FindsASingleRequiredElement) {
 
 TEST(MinimalSubset, FindsAllRequiredElementsAtAnyPosition) {
   for (std::uint64_t seed = 0; seed < 200; ++seed) {
-    RandomStream random(seed, Purpose("test.ddmin"));
+    RandomStream random(seed, PurposeId("test.ddmin"));
     const std::size_t size = 1 + random.Below(120);
     std::set<std::size_t> wanted;
     const std::size_t count = random.Below(6);

@@ -104,7 +104,7 @@ constexpr Feature kFeatures[] = {
      [](Scenario* s) { s->workload.through = ClientPath::kResp; }},
     {"ClientsThatWaitForTheirFirstOperation",
      [](Scenario* s) {
-       s->workload.pace.think = {100 * kMillisecond, 2 * kSecond};
+       s->workload.pace.think_time = {100 * kMillisecond, 2 * kSecond};
      }},
     {"ALimitThatTheLoadDoesNotReach",
      [](Scenario* s) { s->workload.operations = 100'000; }},

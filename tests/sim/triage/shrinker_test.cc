@@ -35,7 +35,7 @@ class FakeProber final : public VariantRunner {
       // Like the real prober, accept only valid scenarios.
       const ParseResult read = ParseScenario(DumpScenario(one), "proposal");
       Trial& trial = trials.emplace_back();
-      trial.same = read.ok() && fails_(*read.scenario);
+      trial.can_replace_original = read.ok() && fails_(*read.scenario);
       trial.events = events(one);
     }
     return trials;
@@ -224,10 +224,10 @@ TEST(Shrinker, FallsBackToRandomWorkloadIfTheScriptPasses) {
   Scenario drawn = Large();
   drawn.workload.script.clear();
   Shrinker shrinker(&runner, {}, nullptr);
-  const ShrinkResult result = shrinker.RunFirst({Large(), drawn});
+  const ShrinkResult result = shrinker.RunFirstFailing({Large(), drawn});
   EXPECT_TRUE(result.reproduced);
   EXPECT_TRUE(result.complete);
-  EXPECT_EQ(result.start, 1u);
+  EXPECT_EQ(result.candidate_index, 1u);
   EXPECT_EQ(result.after.faults, 1u);
   EXPECT_EQ(result.after.clients, 2u);
   EXPECT_LE(result.after.nodes, 2u);  // the fault hits n2
@@ -350,7 +350,8 @@ TEST(ShrinkEdits, MergesTwoFaultsOfOneKindIntoOneInterval) {
 
 TEST(ShrinkEdits, TimeShiftPreservesSpacingOfLaterEvents) {
   const Scenario before = Large();
-  const Scenario after = WithShift(before, 4 * kSecond, 2 * kSecond);
+  const Scenario after =
+      WithTimesShiftedEarlier(before, 4 * kSecond, 2 * kSecond);
   EXPECT_EQ(after.faults.timeline[0].trigger.at, 1 * kSecond);
   EXPECT_EQ(after.faults.timeline[1].trigger.at, 2 * kSecond);
   EXPECT_EQ(after.run.length, before.run.length - 2 * kSecond);
@@ -390,7 +391,7 @@ TEST(NeededFaults, AreExactlyTheFaultsRequiredForTheFailure) {
   for (Nanos i = 0; i < 12; ++i) {
     s.faults.timeline.push_back(
         FaultOf("f" + std::to_string(i), FaultKind::kPause, i * kSecond, 1));
-    trial.fired["f" + std::to_string(i)] = {i * kSecond, i % 3 != 0};
+    trial.fired_faults["f" + std::to_string(i)] = {i * kSecond, i % 3 != 0};
   }
   s.name = "twelve";
   s.run.length = 20 * kSecond;
@@ -402,8 +403,9 @@ TEST(NeededFaults, AreExactlyTheFaultsRequiredForTheFailure) {
       });
     });
     runner.StopAfter(budget);
-    return NeededFaults(s, trial, &runner,
-                        [](const Trial& one) { return one.same; });
+    return NeededFaults(s, trial, &runner, [](const Trial& one) {
+      return one.can_replace_original;
+    });
   };
   for (unsigned bits = 0; bits < 1 << 12; bits += 131) {
     std::set<std::string> needed;
@@ -426,10 +428,10 @@ TEST(ShrinkTolerance, FindsTimeRangeInWhichAFaultStillFails) {
     return at >= 990 * kMillisecond && at <= 1050 * kMillisecond;
   });
   const Tolerance tolerance = ProbeTolerance(s, &runner);
-  EXPECT_EQ(RangeText(tolerance.faults[0], 1 * kSecond),
+  EXPECT_EQ(RangeText(tolerance.fault_times[0], 1 * kSecond),
             "also fails at any time in 990ms..1050ms");
-  EXPECT_TRUE(tolerance.operations[0].to_the_end);
-  EXPECT_TRUE(tolerance.any_value[0]);
+  EXPECT_TRUE(tolerance.operation_times[0].is_open_ended);
+  EXPECT_TRUE(tolerance.fails_with_any_size[0]);
   EXPECT_EQ(tolerance.seeds_failing, tolerance.seeds_tried);
 }
 

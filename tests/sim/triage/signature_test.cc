@@ -20,7 +20,7 @@ Violation Ended(std::variant<ProcessExit::Code, ProcessExit::Signal> status,
                                     .message = last_line,
                                     .message_is_last_output = true,
                                     .stack = stack,
-                                    .output = {"opened # files"}});
+                                    .log_templates = {"opened # files"}});
 }
 
 Violation Lost(LostValue::Fate fate, std::string file = "/log") {
@@ -93,7 +93,7 @@ TEST(FailureSignature, IgnoresMessageWordingTimesAndNodeIds) {
     reports::Finding anomaly{.kind = "stale-read"};
     anomaly.explanation = {words};
     anomaly.key_text = words;
-    Finding oracle;
+    OracleViolation oracle;
     oracle.text = words;
     std::vector<Violation> all = {
         Broken(Rule::kLinearizable, CheckEvidence{.finding = anomaly}),
@@ -154,7 +154,7 @@ TEST(FailureSignature, PrefersUnexpectedOverExpectedViolations) {
   verdict.violations = {Broken(Rule::kPromise)};
   verdict.violations[0].waived = true;
   verdict.expected = "liveness/halt";
-  EXPECT_EQ(SignatureOf(verdict)->rule, kNotSeen);
+  EXPECT_EQ(SignatureOf(verdict)->rule, kViolationNotSeen);
   verdict.violations.push_back(Broken(Rule::kNoHalt));
   verdict.violations[1].waived = verdict.expected_seen = true;
   EXPECT_EQ(SignatureOf(verdict)->rule, "liveness/halt");
@@ -168,7 +168,7 @@ TEST(FailureSignature, PrefersUnexpectedOverExpectedViolations) {
 
 JobResult DeathWith(const std::string& output, int signal = 6) {
   JobResult death;
-  death.fate = JobOutcome::kCrashed;
+  death.outcome = JobOutcome::kCrashed;
   death.signal = signal;
   death.output = output;
   return death;

@@ -36,22 +36,25 @@ Trial TrialWith(const std::string& id, const TargetFailure& target,
 const TargetFailure kLostAck{{"safety/lost-ack"}};
 
 TEST(ShrinkTrial, ReproducesOnlyIfSignatureAndLivenessMatch) {
-  EXPECT_TRUE(TrialWith("safety/lost-ack", kLostAck).same);
+  EXPECT_TRUE(TrialWith("safety/lost-ack", kLostAck).can_replace_original);
   const Trial other = TrialWith("safety/stale-read", kLostAck);
-  EXPECT_FALSE(other.same || other.shows || other.passes);
-  EXPECT_FALSE(TrialWith("safety/lost-ack", kLostAck, /*stuck=*/true).same);
+  EXPECT_FALSE(other.can_replace_original || other.shows_failure ||
+               other.passes);
+  EXPECT_FALSE(TrialWith("safety/lost-ack", kLostAck, /*stuck=*/true)
+                   .can_replace_original);
   EXPECT_TRUE(TrialWith("safety/lost-ack",
                         {.signature = kLostAck.signature, .stuck = true},
                         /*stuck=*/true)
-                  .same);
+                  .can_replace_original);
 }
 
 TEST(ShrinkTrial, ReportsFailureTimeRelativeToScenarioStart) {
-  EXPECT_EQ(TrialWith("safety/lost-ack", kLostAck).seen_at,
+  EXPECT_EQ(TrialWith("safety/lost-ack", kLostAck).detected_in_load_at,
             3'700 * kMillisecond);
-  EXPECT_EQ(TrialWith("safety/lost-ack", kLostAck).story_key, 17u);
+  EXPECT_EQ(TrialWith("safety/lost-ack", kLostAck).witness_key, 17u);
   // Only the final reads see it.
-  EXPECT_EQ(TrialWith("safety/lost-ack", kLostAck, false, 2 * kSecond).seen_at,
+  EXPECT_EQ(TrialWith("safety/lost-ack", kLostAck, false, 2 * kSecond)
+                .detected_in_load_at,
             -1);
 }
 
@@ -69,7 +72,7 @@ class TrialRunnerTest : public testing::TestWithParam<int> {
       one.expect.throughput.min = 1'000'000;
     }
   }
-  static bool Shows(const Trial& trial) { return trial.shows; }
+  static bool Shows(const Trial& trial) { return trial.shows_failure; }
   static bool None(const Trial&) { return false; }
 
   std::vector<Scenario> proposals_;
@@ -87,7 +90,7 @@ TEST_P(TrialRunnerTest, CountsEachNeededRunOnceAgainstTheBudget) {
     EXPECT_EQ(runner_.runs(), 4u);
     EXPECT_EQ(runner_.Find(proposals_[4]), nullptr);
   }
-  EXPECT_TRUE(runner_.RunVariant(proposals_[4])->shows);
+  EXPECT_TRUE(runner_.RunVariant(proposals_[4])->shows_failure);
   EXPECT_EQ(runner_.runs(), 5u);
 }
 
@@ -116,10 +119,10 @@ TEST_P(TrialRunnerTest, WorkerCrashCanBeTheReproducedFailure) {
   const Signature crash{.rule = "engine/crash",
                         .signal = std::to_string(SIGABRT)};
   TrialRunner of_crash(Scenario(), {crash}, {.workers = GetParam()});
-  EXPECT_FALSE(of_crash.RunVariant(proposals_[0])->same);
+  EXPECT_FALSE(of_crash.RunVariant(proposals_[0])->can_replace_original);
   workers_crash = true;
-  EXPECT_TRUE(of_crash.RunVariant(proposals_[1])->same);
-  EXPECT_FALSE(runner_.RunVariant(proposals_[3])->same);
+  EXPECT_TRUE(of_crash.RunVariant(proposals_[1])->can_replace_original);
+  EXPECT_FALSE(runner_.RunVariant(proposals_[3])->can_replace_original);
   workers_crash = false;
 }
 

@@ -13,7 +13,7 @@
 namespace wringer::sim {
 namespace {
 
-const WorkerPool::Tick kGoOn = [] { return true; };
+const WorkerPool::TickCallback kGoOn = [] { return true; };
 
 // The worker is killed while it is idle, as may happen between two phases of a
 // campaign.
@@ -21,7 +21,8 @@ TEST(WorkerPool, AnIdleWorkerThatWasKilledIsReplaced) {
   WorkerPool pool({.workers = 1},
                   [](std::uint64_t) { return std::to_string(::getpid()); });
   int left = 1;
-  const WorkerPool::Next next = [&]() -> std::optional<std::uint64_t> {
+  const WorkerPool::NextJobCallback next =
+      [&]() -> std::optional<std::uint64_t> {
     return left-- > 0 ? std::optional<std::uint64_t>(1) : std::nullopt;
   };
   std::string first;
@@ -33,7 +34,7 @@ TEST(WorkerPool, AnIdleWorkerThatWasKilledIsReplaced) {
   pool.Run(
       next,
       [&](const JobResult& r) {
-        EXPECT_EQ(r.fate, JobOutcome::kCompleted);
+        EXPECT_EQ(r.outcome, JobOutcome::kCompleted);
         second = r.output;
       },
       kGoOn);
@@ -54,16 +55,16 @@ void Spin(std::int64_t cpu_ns) {
   }
 }
 
-JobOutcome FateOf(const WorkerPool::Work& work) {
+JobOutcome FateOf(const WorkerPool::JobFunction& work) {
   constexpr std::int64_t kLimit = 400'000'000;
-  WorkerPool pool({.workers = 1, .job_real_ns = kLimit}, work);
+  WorkerPool pool({.workers = 1, .job_timeout_ns = kLimit}, work);
   int left = 1;
   JobOutcome fate = JobOutcome::kCrashed;
   pool.Run(
       [&]() -> std::optional<std::uint64_t> {
         return left-- > 0 ? std::optional<std::uint64_t>(1) : std::nullopt;
       },
-      [&](const JobResult& r) { fate = r.fate; }, kGoOn);
+      [&](const JobResult& r) { fate = r.outcome; }, kGoOn);
   return fate;
 }
 
@@ -111,7 +112,7 @@ TEST(WorkerPool, ChildProcessCpuTimeCountsTowardTheLimit) {
 
 // The second job shows that the flags of the first do not remain set.
 TEST(WorkerPool, TimedOutJobCanReportWhyItHung) {
-  WorkerPool pool({.job_real_ns = 200'000'000}, [](std::uint64_t job) {
+  WorkerPool pool({.job_timeout_ns = 200'000'000}, [](std::uint64_t job) {
     if (job == 1) return std::string(JobIsOverdue() ? "overdue" : "in time");
     std::fputs("other output without a line break", stderr);
     while (!JobIsOverdue()) Spin(1'000'000);
@@ -123,7 +124,7 @@ TEST(WorkerPool, TimedOutJobCanReportWhyItHung) {
   pool.Run([&] { return next < 2 ? std::optional(next++) : std::nullopt; },
            [&](const JobResult& result) { results.push_back(result); }, kGoOn);
   ASSERT_EQ(results.size(), 2u);
-  EXPECT_EQ(results[0].fate, JobOutcome::kHung);
+  EXPECT_EQ(results[0].outcome, JobOutcome::kHung);
   EXPECT_EQ(HangExplanation(results[0]), "it spins");
   EXPECT_GT(results[0].cpu_ns, 0);
   EXPECT_EQ(results[1].output, "in time");

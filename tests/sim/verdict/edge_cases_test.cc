@@ -21,7 +21,7 @@ Scenario WithEdgeCases(ReplicationModel model) {
   s.workload.edge_cases = true;
   s.workload.max_value_size = 1 << 20;
   s.workload.preload = true;
-  s.workload.pace.think = {kMillisecond, kMillisecond};
+  s.workload.pace.think_time = {kMillisecond, kMillisecond};
   s.workload.mix = {.get = 30, .put = 50, .del = 10};
   s.faults.timeline = {At("crash", FaultKind::kCrash, kSecond,
                           {Target::Node(NodeId(2))}, 100 * kMillisecond)};

@@ -11,15 +11,17 @@ namespace {
 // All transactions use one key. The first one writes it at time 0.
 class Expiry : public testing::Test {
  protected:
-  Expiry() { run_.ended = 10 * kSecond; }
+  Expiry() { run_.ended_at = 10 * kSecond; }
 
   void Write(Nanos ttl, reports::Outcome outcome = reports::Outcome::kOk) {
     Add({.accesses = {{.key = key_, .writes = true}}, .ttl_ns = ttl}, 0,
         outcome);
   }
   void Read(Nanos at, bool expired) {
-    Add({.accesses =
-             {{.key = key_, .reads = true, .expired = expired, .seen = 1}}},
+    Add({.accesses = {{.key = key_,
+                       .reads = true,
+                       .expired = expired,
+                       .observed_tag = 1}}},
         at, reports::Outcome::kOk);
   }
   // A read outside of a transaction, before the next transaction.
@@ -29,7 +31,7 @@ class Expiry : public testing::Test {
                                      .key = "x",
                                      .called = {2 * count_, at},
                                      .returned = {2 * count_ + 1, at},
-                                     .saw = saw,
+                                     .observed = saw,
                                      .version = 1,
                                      .strong = strong});
   }
@@ -115,7 +117,7 @@ TEST_F(Expiry, ClockStepExcusesEarlyExpiryUpToItsSize) {
 }
 
 TEST_F(Expiry, FlagsTombstonesThatAreNeverPurged) {
-  Kv(run_).purge = {.tombstones = 2, .left = {"x"}};
+  Kv(run_).purge = {.tombstones = 2, .unpurged_keys = {"x"}};
   EXPECT_EQ(Found(), "no-purge");
 }
 
@@ -123,7 +125,7 @@ TEST_F(Expiry, FlagsValueThatNeverExpires) {
   Write(kSecond);
   run_.txn_versions[key_] = 1;
   EXPECT_EQ(Found(), "no-expiry");
-  Kv(run_).txn_expired.insert(key_);
+  Kv(run_).expired_txn_keys.insert(key_);
   EXPECT_EQ(Found(), "");
 }
 

@@ -40,7 +40,7 @@ class JudgeTest : public testing::Test {
   void Drops(OpIndex write, bool by_failover) {
     Kv(result_).forks.emplace().dropped = {
         {.op = OpId(s_.TagOf(write)), .by_failover = by_failover}};
-    Kv(result_).lost_by_logs = {write};
+    Kv(result_).writes_lost_from_replicas = {write};
   }
   void BecomesLeader(Slice node, std::uint64_t ms, std::uint64_t term) {
     s_.history.AddNodeEvent({.ns = std::int64_t(ms) * kMillisecond,
@@ -64,7 +64,7 @@ TEST_F(JudgeTest, FaultDoesNotExcuseEarlierStaleReads) {
   s_.Put("x", 1, 2);
   s_.Get("x", reports::kInitialTag, 50, 51);
   const Verdict verdict = Judged();
-  EXPECT_NE(verdict.failing(), nullptr);
+  EXPECT_NE(verdict.failing_violation(), nullptr);
   EXPECT_EQ(verdict.waived_from, 100 * kMillisecond);
 }
 
@@ -83,7 +83,7 @@ TEST_F(JudgeTest, FaultDoesNotExcuseEarlierLostUpdates) {
     txn.accesses = {{.key = s_.history.InternKey("x"),
                      .reads = true,
                      .writes = true,
-                     .seen = seen,
+                     .observed_tag = seen,
                      .replaced = replaced}};
     s_.history.CompleteTxn(s_.history.CallTxn(txn, {id, 0}),
                            reports::Outcome::kOk,
@@ -100,7 +100,7 @@ TEST_F(JudgeTest, FaultDoesNotExcuseEarlierLostUpdates) {
 
 TEST_F(JudgeTest, FaultDoesNotExcuseEarlierStaleScans) {
   s_.Put("x", 1, 2);
-  s_[0].place = {.index = 1};
+  s_[0].log_position = {.index = 1};
   reports::Scan scan{.op_id = 99,
                      .read_delivered = reports::ReadLevel::kStrong};
   scan.parts = {{.keys = {{}}}};  // all keys, but it returns no row
@@ -113,7 +113,7 @@ TEST_F(JudgeTest, WithoutLogsAFaultExcusesAllPermittedLosses) {
   s_.Put("x", 1, 2);
   s_.Get("x", reports::kInitialTag, 150, 151);
   const Verdict verdict = Judged();
-  EXPECT_EQ(verdict.failing(), nullptr);
+  EXPECT_EQ(verdict.failing_violation(), nullptr);
   EXPECT_EQ(verdict.coverage->responses, 2u);
   EXPECT_EQ(verdict.coverage->judged, 1u);
 }
@@ -126,7 +126,7 @@ TEST_F(JudgeTest, WriteMayBeLostOnlyIfTheNextLeaderNeverHadIt) {
     s_.Get("x", reports::kInitialTag, 150, 151);
     Drops(write, by_failover);
     const Verdict verdict = Judged();
-    EXPECT_EQ(verdict.failing() == nullptr, by_failover);
+    EXPECT_EQ(verdict.failing_violation() == nullptr, by_failover);
     EXPECT_EQ(verdict.coverage->judged, by_failover ? 2u : 3u);
     EXPECT_EQ(verdict.id(), by_failover ? "" : "safety/lost-ack");
   }
@@ -136,13 +136,13 @@ TEST_F(JudgeTest, WriteMayBeLostOnlyIfTheNextLeaderNeverHadIt) {
 // checker would assume an order of writes that no replica has.
 TEST_F(JudgeTest, WriteLostInFailoverHasNoLogPosition) {
   const OpIndex write = s_.Put("x", 110, 111);
-  s_[write].place = {.index = 5, .sub = 0, .term = 1};
+  s_[write].log_position = {.index = 5, .index_in_entry = 0, .term = 1};
   Drops(write, /*by_failover=*/true);
   result_.history = std::move(s_.history);
   result_.history.Seal();
   Coverage coverage;
-  const reports::History rest = WithoutWaived(0, result_, &coverage);
-  EXPECT_FALSE(rest.op(write).place.present());
+  const reports::History rest = WithoutWaivedResponses(0, result_, &coverage);
+  EXPECT_FALSE(rest.op(write).log_position.present());
 }
 
 // A primary refuses a compare-and-set and is replaced. The next one never had
@@ -155,12 +155,12 @@ TEST_F(JudgeTest, RejectedCasMayTakeEffectOnlyAfterFailover) {
     const OpIndex cas = s_.Refused("x", old, lost, 110, 111);
     s_.Get("x", s_.TagOf(cas), 150, 151);
     Drops(cas, by_failover);
-    Kv(result_).forks->dropped[0].repeated = true;
-    Kv(result_).forks->dropped[0].takes_effect = true;
+    Kv(result_).forks->dropped[0].was_duplicate = true;
+    Kv(result_).forks->dropped[0].reapplied_after_fork = true;
     Kv(result_).forks->dropped.push_back(
         {.op = OpId(lost), .by_failover = true});
-    Kv(result_).lost_by_logs->clear();
-    EXPECT_EQ(Judged().failing() == nullptr, by_failover);
+    Kv(result_).writes_lost_from_replicas->clear();
+    EXPECT_EQ(Judged().failing_violation() == nullptr, by_failover);
   }
 }
 
@@ -175,12 +175,12 @@ TEST_F(JudgeTest, NoOpDeleteMayTakeEffectOnlyAfterFailover) {
     const OpIndex read = s_.Get("x", s_.TagOf(deletion), 150, 151);
     s_[read].found = false;
     Drops(deletion, by_failover);
-    Kv(result_).forks->dropped[0].repeated = true;
-    Kv(result_).forks->dropped[0].takes_effect = true;
+    Kv(result_).forks->dropped[0].was_duplicate = true;
+    Kv(result_).forks->dropped[0].reapplied_after_fork = true;
     Kv(result_).forks->dropped.push_back(
         {.op = OpId(lost), .by_failover = true});
-    Kv(result_).lost_by_logs->clear();
-    EXPECT_EQ(Judged().failing() == nullptr, by_failover);
+    Kv(result_).writes_lost_from_replicas->clear();
+    EXPECT_EQ(Judged().failing_violation() == nullptr, by_failover);
   }
 }
 
@@ -189,8 +189,8 @@ TEST_F(JudgeTest, FlagsReadOfAValueFromARejectedCas) {
   const OpIndex cas = s_.Refused("x", first + 50, first, 110, 111);
   s_.Get("x", s_.TagOf(cas), 150, 151);
   Drops(cas, /*by_failover=*/true);
-  Kv(result_).forks->dropped[0].repeated = true;
-  Kv(result_).lost_by_logs->clear();
+  Kv(result_).forks->dropped[0].was_duplicate = true;
+  Kv(result_).writes_lost_from_replicas->clear();
   EXPECT_EQ(Judged().id(), "safety/phantom");
 }
 
@@ -207,7 +207,8 @@ TEST_F(JudgeTest, OnlyUndetectableDiskLossExcusesRaftDataLoss) {
       entry.effect.silent_losses = silent ? 1 : 0;
       s_.Put("x", 110, 111);
       s_.Get("x", reports::kInitialTag, 150, 151);
-      EXPECT_EQ(Judged().failing() == nullptr, silent) << NameOf(kind);
+      EXPECT_EQ(Judged().failing_violation() == nullptr, silent)
+          << NameOf(kind);
     }
   }
 }
@@ -216,7 +217,7 @@ TEST_F(JudgeTest, StaleReadOfASurvivingWriteIsNotExcused) {
   s_.Put("x", 110, 111);
   s_.Get("x", reports::kInitialTag, 150, 151);
   Kv(result_).forks.emplace();
-  EXPECT_NE(Judged().failing(), nullptr);
+  EXPECT_NE(Judged().failing_violation(), nullptr);
 }
 
 TEST_F(JudgeTest, StaleReadFromADeposedLeaderIsExcused) {
@@ -227,8 +228,8 @@ TEST_F(JudgeTest, StaleReadFromADeposedLeaderIsExcused) {
     s_[read].node = s_.history.InternName("n1");
     BecomesLeader("n1", 1, 1);
     BecomesLeader("n2", successor_ms, 2);
-    Kv(result_).forks.emplace().kept = {Term(1), Term(2)};
-    EXPECT_EQ(Judged().failing() == nullptr, successor_ms < 150);
+    Kv(result_).forks.emplace().surviving_terms = {Term(1), Term(2)};
+    EXPECT_EQ(Judged().failing_violation() == nullptr, successor_ms < 150);
   }
 }
 
@@ -240,9 +241,9 @@ TEST_F(JudgeTest, StaleReadFromLeaderOfADiscardedTermIsExcused) {
     s_[read].node = s_.history.InternName("n2");
     BecomesLeader("n1", 1, 1);
     BecomesLeader("n2", 120, 2);
-    Kv(result_).forks.emplace().kept = {Term(1)};
-    if (!abandoned) Kv(result_).forks->kept.emplace_back(2);
-    EXPECT_EQ(Judged().failing() == nullptr, abandoned);
+    Kv(result_).forks.emplace().surviving_terms = {Term(1)};
+    if (!abandoned) Kv(result_).forks->surviving_terms.emplace_back(2);
+    EXPECT_EQ(Judged().failing_violation() == nullptr, abandoned);
   }
 }
 
@@ -257,8 +258,9 @@ TEST_F(JudgeTest, StaleFollowerReadIsExcusedOnlyAfterFailover) {
       s_[read].node = s_.history.InternName("n3");
       BecomesLeader("n1", 1, 1);
       if (failover) BecomesLeader("n2", 20, 2);
-      Kv(result_).forks.emplace().kept = {Term(1), Term(2)};
-      EXPECT_EQ(Judged().failing() == nullptr, failover && read_ms > 100);
+      Kv(result_).forks.emplace().surviving_terms = {Term(1), Term(2)};
+      EXPECT_EQ(Judged().failing_violation() == nullptr,
+                failover && read_ms > 100);
     }
   }
 }
@@ -270,13 +272,14 @@ TEST_F(JudgeTest, AllowingLostWritesDoesNotExcuseStaleReads) {
     const Tag tag = s_.TagOf(s_.Put("x", 1, 2));
     s_.Get("x", reports::kInitialTag, 50, 51);
     s_.Get("x", tag, 60, 61);
-    EXPECT_NE(Judged().failing(), nullptr);
+    EXPECT_NE(Judged().failing_violation(), nullptr);
   }
 }
 
 TEST_F(JudgeTest, LostWriteLimitAppliesToRunsStoppedEarly) {
-  result_.end = RunEnd::kStopped;
-  Kv(result_).lost_by_logs = {s_.Put("x", 110, 111), s_.Put("y", 112, 113)};
+  result_.end_reason = RunEnd::kStopped;
+  Kv(result_).writes_lost_from_replicas = {s_.Put("x", 110, 111),
+                                           s_.Put("y", 112, 113)};
   scenario_.expect.lost_acks = 1;
   EXPECT_EQ(Judged().id(), "safety/lost-ack");
 }
@@ -292,7 +295,7 @@ TEST_F(JudgeTest, ReportsRegressionViolationThatTheDesignAllows) {
   scenario_.regression.emplace().violation = "safety/lost-ack";
   Drops(s_.Put("x", 110, 111), /*by_failover=*/true);
   const Verdict verdict = Judged();
-  EXPECT_EQ(verdict.failing(), nullptr);
+  EXPECT_EQ(verdict.failing_violation(), nullptr);
   EXPECT_EQ(LinesOf({scenario_, result_, verdict}).back().name, "regression");
 }
 

@@ -15,12 +15,12 @@ class LivenessRulesTest : public testing::Test {
  protected:
   LivenessRulesTest() {
     Kv(scenario_).replication.model = ReplicationModel::kRaft;
-    result_.load_ended = facts_.clients_stopped = 40 * kSecond;
+    result_.load_ended = facts_.clients_stopped_at = 40 * kSecond;
     result_.converged_after = 10 * kMillisecond;
     result_.metrics.operations.called = result_.metrics.operations.ok = 2;
-    facts_.probed = true;
+    facts_.all_requests_probed = true;
     facts_.recovery_time = 5 * kSecond;
-    facts_.longest_required = 40 * kSecond;
+    facts_.longest_required_service = 40 * kSecond;
     reports::HistoryBuilder sketch;
     sketch.Get("x", sketch.TagOf(sketch.Put("x", 1, 2)), 3, 4);
     result_.history = sketch.history;
@@ -32,7 +32,7 @@ class LivenessRulesTest : public testing::Test {
                               .time = {10 * kSecond, 20 * kSecond},
                               .calls = {0, 100},
                               .waiver = waiver,
-                              .open = open});
+                              .lasted_to_end = open});
   }
   void AddFault(FaultKind kind, NodeId node, Nanos at) {
     LedgerEntry& entry = result_.ledger.entries().emplace_back();
@@ -48,7 +48,8 @@ class LivenessRulesTest : public testing::Test {
     const Verdict verdict = Judged();
     // Every verdict must have words.
     EXPECT_FALSE(LinesOf({scenario_, result_, verdict}).empty());
-    if (verdict.failing() != nullptr) return verdict.failing()->id;
+    if (verdict.failing_violation() != nullptr)
+      return verdict.failing_violation()->id;
     return verdict.passed() ? "pass" : "inconclusive";
   }
 
@@ -64,7 +65,7 @@ TEST_F(LivenessRulesTest, ClusterThatServesRequestsHasRecovered) {
 }
 
 TEST_F(LivenessRulesTest, AvailabilityNeedsALongFaultFreePeriod) {
-  facts_.longest_required = 4 * kSecond;
+  facts_.longest_required_service = 4 * kSecond;
   EXPECT_EQ(Outcome(), "pass");
   EXPECT_EQ(Judged().Find(Rule::kAvailable)->status, RuleStatus::kUntested);
 }
@@ -91,13 +92,14 @@ TEST_F(LivenessRulesTest, TemporaryOutageFailsIfAMajorityWasUp) {
 TEST_F(LivenessRulesTest, OverlappingSymptomsYieldOneViolation) {
   AddOutage(/*open=*/false);
   AddOutage(/*open=*/true);
-  facts_.unserved.emplace_back();
+  facts_.unserved_requests.emplace_back();
   EXPECT_EQ(Outcome(), "liveness/unserved");
   EXPECT_EQ(Judged().violations.size(), 1u);
 }
 
 TEST_F(LivenessRulesTest, TotalDataLossPassesOnlyIfScenarioAllowsIt) {
-  facts_.unserved.push_back({.stream = {}, .waived = {{Waiver::kNoCopy}}});
+  facts_.unserved_requests.push_back(
+      {.stream = {}, .waived = {{Waiver::kNoCopy}}});
   EXPECT_EQ(Outcome(), "liveness/dead");
   scenario_.expect.survives = false;
   EXPECT_EQ(Outcome(), "pass");
@@ -124,9 +126,9 @@ TEST_F(LivenessRulesTest, UnfinishedUpgradeFailsUnlessExcused) {
   facts_.work_seen = {Rule::kUpgradeEnds};
   EXPECT_TRUE(Judged().Find(Rule::kUpgradeEnds)->tested());
   EXPECT_EQ(Judged().Find(Rule::kIndexEnds), nullptr);
-  facts_.unfinished = {{Rule::kUpgradeEnds, 0, NodeId(1)}};
+  facts_.unfinished_work = {{Rule::kUpgradeEnds, 0, NodeId(1)}};
   EXPECT_EQ(Outcome(), "liveness/upgrade");
-  facts_.unfinished[0].waiver = Waiver::kOldNodes;
+  facts_.unfinished_work[0].waiver = Waiver::kOldNodes;
   EXPECT_EQ(Outcome(), "pass");
   EXPECT_FALSE(Judged().Find(Rule::kUpgradeEnds)->tested());
 }
@@ -134,7 +136,8 @@ TEST_F(LivenessRulesTest, UnfinishedUpgradeFailsUnlessExcused) {
 TEST_F(LivenessRulesTest, DisabledOracleIsReportedAsUntested) {
   result_.oracle_uses[std::size_t(Rule::kCommit)] = {true, {}};
   EXPECT_TRUE(Judged().Find(Rule::kCommit)->tested());
-  result_.oracle_uses[std::size_t(Rule::kCommit)].off = Waiver::kUnsyncedLoss;
+  result_.oracle_uses[std::size_t(Rule::kCommit)].waiver =
+      Waiver::kUnsyncedLoss;
   const Verdict verdict = Judged();
   EXPECT_FALSE(verdict.Find(Rule::kCommit)->tested());
   const auto lines = LinesOf({scenario_, result_, verdict});

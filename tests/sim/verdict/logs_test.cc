@@ -40,7 +40,7 @@ TEST(LogSummary, CountsSimilarLinesPerNode) {
   log.Add(NodeId(2), 20, "wrote 6 keys");
   log.Add(NodeId(1), 30, "wrote 7 keys");
   ASSERT_EQ(log.entries().size(), 2u);
-  EXPECT_EQ(log.entries()[0].text, "wrote 5 keys");
+  EXPECT_EQ(log.entries()[0].first_line, "wrote 5 keys");
   EXPECT_EQ(log.entries()[0].count, 2u);
   EXPECT_EQ(log.entries()[0].last_at, 30);
 }

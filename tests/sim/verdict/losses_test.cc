@@ -22,7 +22,7 @@ std::vector<CheckResult> Seen() {
 
 TEST(LostAckCheck, PassesIfNoWriteWasLostToAConflict) {
   std::vector<CheckResult> checks = Seen();
-  CorrectByConflicts({.answered = 9, .lost = 0}, &checks);
+  AdjustForWriteConflicts({.acknowledged = 9, .lost = 0}, &checks);
   EXPECT_EQ(checks[1].status, CheckStatus::kHolds);
   EXPECT_EQ(checks[1].violations, 0u);
   EXPECT_TRUE(checks[1].findings.empty());
@@ -31,7 +31,7 @@ TEST(LostAckCheck, PassesIfNoWriteWasLostToAConflict) {
 
 TEST(LostAckCheck, CountsWritesLostToConflicts) {
   std::vector<CheckResult> checks = Seen();
-  CorrectByConflicts({.answered = 9, .lost = 4}, &checks);
+  AdjustForWriteConflicts({.acknowledged = 9, .lost = 4}, &checks);
   EXPECT_EQ(checks[1].status, CheckStatus::kViolated);
   EXPECT_EQ(checks[1].violations, 4u);
   EXPECT_EQ(checks[1].summary, "4 of 9 acknowledged writes");
@@ -41,7 +41,7 @@ TEST(LostAckCheck, CountsWritesLostToConflicts) {
 TEST(LostAckCheck, CountsLossesThatNoClientObserved) {
   for (const auto status : {CheckStatus::kHolds, CheckStatus::kNotApplicable}) {
     std::vector<CheckResult> checks = {{.id = "lost-acks", .status = status}};
-    CorrectByConflicts({.changes = 9, .changes_missing = 4}, &checks);
+    AdjustForWriteConflicts({.changes = 9, .changes_missing = 4}, &checks);
     EXPECT_EQ(checks[0].status, CheckStatus::kViolated);
   }
 }
@@ -60,7 +60,7 @@ CheckResult CheckOf(const std::vector<reports::Tag>& replaced,
     txn.accesses = {{.key = key,
                      .reads = ok,
                      .writes = true,
-                     .seen = replaced[i],
+                     .observed_tag = replaced[i],
                      .replaced = ok ? replaced[i] : 0}};
     history.CompleteTxn(history.CallTxn(txn, {2 * i + 1, 0}),
                         ok ? reports::Outcome::kOk : reports::Outcome::kUnknown,
@@ -96,8 +96,8 @@ TEST(AddLostTransactions, IgnoresLostUpdatesUnderReadCommitted) {
   Scenario scenario;
   scenario.workload.levels.isolation = txn::Isolation::kReadCommitted;
   EXPECT_TRUE(CheckOf({0, 1, 1, 3}, 4, 3, scenario).holds());
-  Kv(scenario).replication.model =
-      ReplicationModel::kQuorum;  // may lose writes
+  // May lose writes.
+  Kv(scenario).replication.model = ReplicationModel::kQuorum;
   Kv(scenario).replication.quorum.w = 1;
   EXPECT_EQ(CheckOf({0, 1, 1, 3}, 4, 3, scenario).status,
             CheckStatus::kNotApplicable);

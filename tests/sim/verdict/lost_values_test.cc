@@ -64,7 +64,7 @@ class LostValuesTest : public testing::Test {
           value.fate == Fate::kKeptFirst  ? " first"
           : value.fate == Fate::kKeptLast ? " last"
                                           : "",
-          " ", value.file, value.everywhere ? "" : ", not everywhere"));
+          " ", value.file, value.on_all_servers ? "" : ", not everywhere"));
     return causes;
   }
 
@@ -114,7 +114,7 @@ TEST_F(LostValuesTest, BlamesTheFirstFileThatHeldTheValue) {
   EXPECT_EQ(Causes(), Texts{"unsynced /log"});
   EXPECT_EQ(Causes(/*servers=*/3), Texts{"unsynced /log, not everywhere"});
   const auto value =
-      TraceLostValue(result_, {.kind = "lost-ack", .victim_op = 20}, 1);
+      TraceLostValue(result_, {.kind = "lost-ack", .missed_write = 20}, 1);
   ASSERT_TRUE(value.has_value());
   EXPECT_EQ(value->Text(),
             "v21 was at byte 4 of /log. The crash discarded unsynced data at "

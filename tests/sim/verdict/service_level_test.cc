@@ -32,12 +32,12 @@ class ServiceLevelTest : public testing::Test {
     s_.Put("x", 8000, 10'000);
     reports::History& history = s_.history;
     for (const char* node : {"n1", "n2", "n3"}) history.InternName(node);
-    result_.curves.bucket = kSecond;
+    result_.curves.bucket_width = kSecond;
     for (std::uint32_t node = 1; node <= 3; ++node) {
       NodeCurve& curve = result_.curves.nodes.emplace_back();
       curve.node = NodeId(node);
       curve.lag.resize(20);
-      curve.waiting.resize(20);
+      curve.cpu_queue.resize(20);
       curve.disk_queue.resize(20);
       curve.disk_used.resize(20, scenario_.disk.capacity / 2);
     }
@@ -62,7 +62,9 @@ class ServiceLevelTest : public testing::Test {
   std::string Failing() {
     Seal();
     const Verdict verdict = Judge(scenario_, result_);
-    return verdict.failing() == nullptr ? "" : verdict.failing()->id;
+    return verdict.failing_violation() == nullptr
+               ? ""
+               : verdict.failing_violation()->id;
   }
 
   Scenario scenario_;
@@ -115,12 +117,13 @@ TEST_F(ServiceLevelTest, LagMayExceedLimitWithinTheCatchUpTime) {
   scenario_.expect.lag.max = 1000;
   EXPECT_EQ(Failing(), "");
   std::vector<LagPeriod>& spells = result_.curves.nodes[2].lag_periods;
-  spells = {
-      {.first = 12 * kSecond, .last = 15 * kSecond - 1, .greatest = 2000}};
+  spells = {{.first_sample_at = 12 * kSecond,
+             .last_sample_at = 15 * kSecond - 1,
+             .max_lag = 2000}};
   EXPECT_EQ(Failing(), "expectation/lag");
   scenario_.expect.lag.catch_up = 3 * kSecond;
   EXPECT_EQ(Failing(), "");
-  spells[0].last += kMillisecond;
+  spells[0].last_sample_at += kMillisecond;
   EXPECT_EQ(Failing(), "expectation/lag");
 }
 
@@ -142,7 +145,9 @@ TEST_F(ServiceLevelTest, BriefDropInLagDoesNotResetCatchUpTime) {
 
 TEST_F(ServiceLevelTest, LagDuringAFaultCountsUnlessTheScenarioExcludesIt) {
   result_.curves.nodes[2].lag_periods = {
-      {.first = 12 * kSecond, .last = 12'990 * kMillisecond, .greatest = 2000}};
+      {.first_sample_at = 12 * kSecond,
+       .last_sample_at = 12'990 * kMillisecond,
+       .max_lag = 2000}};
   scenario_.expect.lag.max = 1000;
   s_.history.AddFault({.id = "away",
                        .start_ns = 12 * kSecond,
@@ -178,7 +183,8 @@ TEST_F(ServiceLevelTest, ReportAndLimitUseTheSameWriteOutage) {
   ASSERT_EQ(report.outages.size(), 1u);
   EXPECT_EQ(report.outages[0].from_ns, 8 * kSecond);
   EXPECT_EQ(report.longest_write_outage->length_ns(), 2 * kSecond);
-  EXPECT_EQ(Judge(scenario_, result_).principal()->time.length(), 2 * kSecond);
+  EXPECT_EQ(Judge(scenario_, result_).principal_violation()->time.length(),
+            2 * kSecond);
   EXPECT_FALSE(report.longest_read_outage);
 }
 

@@ -86,7 +86,7 @@ TEST_F(InconclusiveRunTest, ConvergenceIsInconclusiveWithOneReplica) {
 }
 
 TEST_F(InconclusiveRunTest, OutOfServiceReplicaFailsExpectedConvergence) {
-  result_.refusing = {NodeId(1)};
+  result_.halted_by_corruption = {NodeId(1)};
   Verdict verdict = Judged();
   EXPECT_TRUE(verdict.passed());
   EXPECT_EQ(
@@ -94,29 +94,30 @@ TEST_F(InconclusiveRunTest, OutOfServiceReplicaFailsExpectedConvergence) {
       "2 of 3 replicas, 10 ms after the load ended; n1 is out of service");
   scenario_.expect.converges = kSecond;
   verdict = Judged();
-  ASSERT_NE(verdict.failing(), nullptr);
-  EXPECT_EQ(verdict.failing()->id, "safety/late-convergence");
+  ASSERT_NE(verdict.failing_violation(), nullptr);
+  EXPECT_EQ(verdict.failing_violation()->id, "safety/late-convergence");
 }
 
 TEST_F(InconclusiveRunTest, StuckClusterFailsExpectedConvergence) {
-  result_.end = RunEnd::kStuck;
+  result_.end_reason = RunEnd::kStuck;
   result_.converged_after.reset();
-  result_.stuck_waived = {Waiver::kDamagedDisk};
-  EXPECT_EQ(Judged().failing(), nullptr);
+  result_.stuck_waiver = {Waiver::kDamagedDisk};
+  EXPECT_EQ(Judged().failing_violation(), nullptr);
   scenario_.expect.converges = kSecond;
   const Verdict verdict = Judged();
-  ASSERT_NE(verdict.failing(), nullptr);
-  EXPECT_EQ(verdict.failing()->id, "liveness/slow-convergence");
+  ASSERT_NE(verdict.failing_violation(), nullptr);
+  EXPECT_EQ(verdict.failing_violation()->id, "liveness/slow-convergence");
 }
 
 TEST_F(InconclusiveRunTest, DurabilityIsInconclusiveIfNoNodeRecovers) {
   scenario_.expect.lost_acks = 0;
   scenario_.expect.survives = false;
   EXPECT_TRUE(Judged().passed());
-  result_.end = RunEnd::kStuck;
+  result_.end_reason = RunEnd::kStuck;
   result_.converged_after.reset();
-  result_.stuck_waived = {Waiver::kNoCopy};
-  result_.liveness.unserved = {{.stream = {}, .waived = result_.stuck_waived}};
+  result_.stuck_waiver = {Waiver::kNoCopy};
+  result_.liveness.unserved_requests = {
+      {.stream = {}, .waived = result_.stuck_waiver}};
   EXPECT_TRUE(Judged().undecided());
 }
 
@@ -171,7 +172,7 @@ TEST_F(InconclusiveRunTest, RunIsInconclusiveIfPlantedBugIsNotReached) {
             "raft_commits_old_term was never reached: this run does not test "
             "it");
   // The run was told to stop early, so it does not promise a verdict.
-  result_.end = RunEnd::kStopped;
+  result_.end_reason = RunEnd::kStopped;
   EXPECT_FALSE(Judged().undecided());
 }
 

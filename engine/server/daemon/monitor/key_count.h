@@ -15,8 +15,8 @@ class KeyCounter {
  public:
   struct Count {
     std::uint64_t keys = 0;
-    std::uint64_t expiring = 0;      // keys with a time to live
-    std::uint64_t seconds_left = 0;  // sum over these keys
+    std::uint64_t expiring = 0;           // keys with a time to live
+    std::uint64_t total_ttl_seconds = 0;  // sum over these keys
   };
 
   // Both pointers must outlive the counter.
@@ -29,13 +29,13 @@ class KeyCounter {
 
  private:
   // Returns false if the replica's data cannot be read now.
-  bool Add(const replica::Replica& replica, Count* count) const;
+  bool CountReplicaKeys(const replica::Replica& replica, Count* count) const;
 
   posix::Loop* const loop_;
   const node::Node* const node_;
   Count latest_;
   bool counting_ = false;
-  Nanos next_ = 0;  // no count begins before
+  Nanos next_count_at_ = 0;  // no count begins before
 };
 
 }  // namespace wringer::daemon

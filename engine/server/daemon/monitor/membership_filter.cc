@@ -30,12 +30,13 @@ void MembershipFilter::OnMessage(NodeId from, Slice bytes) {
   if (peer == self_ || IsMember(peer) || IsReplication(bytes)) {
     return node_->OnMessage(from, bytes);
   }
-  ++refused_;
+  ++refused_messages_;
 }
 
 bool MembershipFilter::IsMember(NodeId peer) const {
   const auto& replicas = node_->replicas();
-  if (!replicas.front()->capabilities().has_log) return listed_->contains(peer);
+  if (!replicas.front()->capabilities().has_log)
+    return configured_members_->contains(peer);
   return absl::c_any_of(replicas, [peer](const auto& replica) {
     const replication::Status* const status = replica->status();
     // Every message passes here, and the first search allocates nothing.
@@ -48,7 +49,8 @@ bool MembershipFilter::IsMember(NodeId peer) const {
 std::optional<LogPosition> MembershipFilter::StablePosition() const {
   for (const auto& replica : node_->replicas()) {
     const replication::Status* const status = replica->status();
-    if (status == nullptr || !status->settled || status->lost_data) return {};
+    if (status == nullptr || !status->membership_settled || status->lost_data)
+      return {};
   }
   return node_->Find(kFirstDataGroup)->applied();
 }
@@ -60,7 +62,7 @@ bool MembershipFilter::IsRemovedAt(LogPosition at) const {
   const replication::Status* const status =
       node_->Find(kFirstDataGroup)->status();
   return status != nullptr && !status->lost_data &&
-         status->last.index > LogIndex{0} && status->last <= at;
+         status->last_log.index > LogIndex{0} && status->last_log <= at;
 }
 
 }  // namespace wringer::daemon

@@ -30,7 +30,7 @@ class MembershipFilter final : public env::MessageReceiver {
   // `listed` are the `members` of node.toml. It and `node` must outlive the
   // filter.
   MembershipFilter(NodeId self, node::Node* node, const Addresses* listed)
-      : self_(self), node_(node), listed_(listed) {}
+      : self_(self), node_(node), configured_members_(listed) {}
 
   void OnMessage(NodeId from, Slice bytes) override;
 
@@ -45,14 +45,16 @@ class MembershipFilter final : public env::MessageReceiver {
   // executed the log up to `at` and does not count it as a member.
   bool IsRemovedAt(LogPosition at) const;
 
-  const Addresses& listed() const { return *listed_; }
-  std::uint64_t refused() const { return refused_; }  // messages so far
+  const Addresses& configured_members() const { return *configured_members_; }
+  std::uint64_t refused_messages() const {
+    return refused_messages_;
+  }  // messages so far
 
  private:
   const NodeId self_;
   node::Node* const node_;
-  const Addresses* const listed_;
-  std::uint64_t refused_ = 0;
+  const Addresses* const configured_members_;
+  std::uint64_t refused_messages_ = 0;
 };
 
 }  // namespace wringer::daemon

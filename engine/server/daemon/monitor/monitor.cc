@@ -14,8 +14,8 @@ constexpr Nanos kSilentAfter = 3 * kSecond;
 // A member is behind if its disk lacks an entry that was committed this long
 // ago.
 constexpr Nanos kBehindAfter = 10 * kSecond;
-constexpr Nanos kRejectedAfter = 5 * kSecond;  // see Monitor::Host
-constexpr Nanos kAloneAfter = 2 * kSecond;     // see KnowsUsers
+constexpr Nanos kRejectedAfter = 5 * kSecond;     // see Monitor::Host
+constexpr Nanos kUsersSyncTimeout = 2 * kSecond;  // see KnowsUsers
 constexpr Nanos kWarnInterval = 60 * kSecond;
 
 // Reports use the last client id of each node. Older versions of the program
@@ -24,7 +24,7 @@ NodeId MonitorEndpointOf(NodeId node) {
   return posix::FirstClientOf(node) + (posix::kClientsPerNode - 1);
 }
 
-std::uint32_t Minus(std::size_t a, std::size_t b) {
+std::uint32_t SaturatingSub(std::size_t a, std::size_t b) {
   return std::uint32_t(a - std::min(a, b));
 }
 
@@ -34,7 +34,7 @@ std::uint32_t FailureTolerance(const std::vector<NodeId>& voters,
                                const std::map<NodeId, Problem>& problems) {
   const auto healthy = absl::c_count_if(
       voters, [&problems](NodeId node) { return !problems.contains(node); });
-  return Minus(std::size_t(healthy), voters.size() / 2 + 1);
+  return SaturatingSub(std::size_t(healthy), voters.size() / 2 + 1);
 }
 
 Monitor::Monitor(NodeId self, posix::World* world, node::Node* node,
@@ -47,7 +47,7 @@ Monitor::Monitor(NodeId self, posix::World* world, node::Node* node,
       filter_(self, node, listed),
       bus_(world->network().Join(MonitorEndpointOf(self))),
       started_(Now()),
-      accepted_(started_) {
+      last_accepted_at_(started_) {
   bus->SetReceiver(&filter_);
   bus_->SetReceiver(this);
   world_->loop().Spawn("monitor", [this] { Run(); });
@@ -59,7 +59,7 @@ void Monitor::Run() {
   for (;; world_->loop().Sleep(kReportInterval)) {
     for (const auto& replica : node_->replicas()) {
       if (replica->status() == nullptr) continue;
-      std::deque<LogIndex>& commits = commits_[replica->group()];
+      std::deque<LogIndex>& commits = commit_history_[replica->group()];
       if (commits.empty()) commits.resize(kBehindAfter / kReportInterval);
       commits.pop_front();
       commits.push_back(replica->status()->commit);
@@ -69,7 +69,7 @@ void Monitor::Run() {
 }
 
 void Monitor::SendReports() {
-  Report report{.address = filter_.listed().at(self_),
+  Report report{.address = filter_.configured_members().at(self_),
                 .problem = host_->OwnProblem(),
                 .users_version = host_->UsersVersion()};
   for (const auto& replica : node_->replicas()) {
@@ -77,9 +77,9 @@ void Monitor::SendReports() {
     GroupReport& group = report.groups[replica->group()];
     group.leader = replica->status()->leader;
     group.durable = replica->log().durable().log.index;
-    if (replica->leads()) group.health = ComputeHealth(*replica);
+    if (replica->is_leader()) group.health = ComputeHealth(*replica);
   }
-  for (const auto& [peer, address] : filter_.listed()) {
+  for (const auto& [peer, address] : filter_.configured_members()) {
     if (peer == self_) continue;
     const Report* const theirs = ReportOf(peer);
     const bool lacks_users = theirs != nullptr && filter_.IsMember(peer) &&
@@ -94,40 +94,42 @@ void Monitor::OnMessage(NodeId from, Slice bytes) {
   std::optional<Report> report = DecodeReport(bytes);
   if (!report) return;
   if (report->non_member_at) return OnRefusal(peer, *report->non_member_at);
-  accepted_ = Now();
-  if (!filter_.IsMember(peer)) return Refuse(peer, report->address);
+  last_accepted_at_ = Now();
+  if (!filter_.IsMember(peer)) return RefuseNonMember(peer, report->address);
   if (!report->users.empty()) host_->OnUsers(std::exchange(report->users, ""));
   knows_users_ |= report->users_version <= host_->UsersVersion();
-  reports_[peer] = {.report = *std::move(report), .at = Now()};
+  reports_[peer] = {.report = *std::move(report), .received_at = Now()};
 }
 
 bool Monitor::KnowsUsers() const {
-  return knows_users_ || filter_.listed().size() == 1 ||
-         Now() - started_ > kAloneAfter;
+  return knows_users_ || filter_.configured_members().size() == 1 ||
+         Now() - started_ > kUsersSyncTimeout;
 }
 
 bool Monitor::UsersArePropagated() const {
-  return absl::c_all_of(filter_.listed(), [this](const auto& listed) {
-    const Report* const report = ReportOf(listed.first);
-    return report == nullptr || !world_->network().connected(listed.first) ||
-           report->users_version >= host_->UsersVersion();
-  });
+  return absl::c_all_of(filter_.configured_members(),
+                        [this](const auto& listed) {
+                          const Report* const report = ReportOf(listed.first);
+                          return report == nullptr ||
+                                 !world_->network().connected(listed.first) ||
+                                 report->users_version >= host_->UsersVersion();
+                        });
 }
 
 const Report* Monitor::ReportOf(NodeId peer) const {
   const auto heard = reports_.find(peer);
-  const bool recent =
-      heard != reports_.end() && Now() - heard->second.at < kSilentAfter;
+  const bool recent = heard != reports_.end() &&
+                      Now() - heard->second.received_at < kSilentAfter;
   return recent ? &heard->second.report : nullptr;
 }
 
 // ---- nodes that are no members ----
 
-void Monitor::Refuse(NodeId peer, const std::string& address) {
+void Monitor::RefuseNonMember(NodeId peer, const std::string& address) {
   const std::optional<LogPosition> at = filter_.StablePosition();
   if (!at) return;
   // A node in node.toml is usually one that is about to join.
-  if (!filter_.listed().contains(peer)) {
+  if (!filter_.configured_members().contains(peer)) {
     world_->network().SetPeer(peer, address);
     if (Nanos& next = next_warning_[peer]; Now() >= next) {
       next = Now() + kWarnInterval;
@@ -144,8 +146,8 @@ void Monitor::OnRefusal(NodeId by, LogPosition at) {
   const replication::Status* const status =
       node_->Find(kFirstDataGroup)->status();
   const bool unwanted = status != nullptr && status->leader == kNoNode &&
-                        status->last <= at &&
-                        Now() - accepted_ > kRejectedAfter;
+                        status->last_log <= at &&
+                        Now() - last_accepted_at_ > kRejectedAfter;
   if (certain || unwanted) host_->OnRejectedAsNonMember(by, certain);
 }
 
@@ -162,10 +164,10 @@ Problem Monitor::ProblemOf(NodeId member,
   if (report->problem != Problem::kNone) return report->problem;
   if (!replica.capabilities().has_log) return Problem::kNone;
   const auto group = report->groups.find(replica.group());
-  const auto commits = commits_.find(replica.group());
+  const auto commits = commit_history_.find(replica.group());
   const bool follows = group != report->groups.end() &&
                        group->second.leader == replica.status()->leader &&
-                       (commits == commits_.end() ||
+                       (commits == commit_history_.end() ||
                         group->second.durable >= commits->second.front());
   return follows ? Problem::kNone : Problem::kBehind;
 }
@@ -183,13 +185,14 @@ GroupHealth Monitor::ComputeHealth(const replica::Replica& replica) const {
     // Assume that all failed nodes store the same key. Reads and writes need
     // max(w, r) of its n copies, and one of the w copies must survive.
     const replication::QuorumOptions& q = replica.options().replication.quorum;
-    health.tolerance = Minus(std::min(q.n - std::max(q.w, q.r), q.w - 1),
-                             health.problems.size());
+    health.tolerated_failures = SaturatingSub(
+        std::min(q.n - std::max(q.w, q.r), q.w - 1), health.problems.size());
   } else if (status.leader != kNoNode) {
-    health.tolerance = FailureTolerance(status.voters, health.problems);
+    health.tolerated_failures =
+        FailureTolerance(status.voters, health.problems);
     if (!status.voters_next.empty()) {
-      health.tolerance =
-          std::min(health.tolerance,
+      health.tolerated_failures =
+          std::min(health.tolerated_failures,
                    FailureTolerance(status.voters_next, health.problems));
     }
   }

@@ -69,11 +69,11 @@ class Monitor final : private env::MessageReceiver {
  private:
   struct ReceivedReport {
     Report report;
-    Nanos at = 0;
+    Nanos received_at = 0;
   };
 
   void OnMessage(NodeId from, Slice bytes) override;
-  void Refuse(NodeId peer, const std::string& address);
+  void RefuseNonMember(NodeId peer, const std::string& address);
   void OnRefusal(NodeId by, LogPosition at);
   void Run();
   GroupHealth ComputeHealth(const replica::Replica& replica) const;
@@ -87,12 +87,12 @@ class Monitor final : private env::MessageReceiver {
   MembershipFilter filter_;
   const std::unique_ptr<env::MessageBus> bus_;  // for reports
   const Nanos started_;
-  Nanos accepted_;  // when the last report arrived that was no refusal
+  Nanos last_accepted_at_;  // when the last report arrived that was no refusal
   bool knows_users_ = false;
   std::map<NodeId, ReceivedReport> reports_;
   std::map<NodeId, Nanos> next_warning_;
   // The commit index of each group at the last reports, the oldest first.
-  std::map<GroupId, std::deque<LogIndex>> commits_;
+  std::map<GroupId, std::deque<LogIndex>> commit_history_;
 };
 
 }  // namespace wringer::daemon

@@ -8,7 +8,7 @@ namespace wringer::daemon {
 namespace {
 
 // The name and the text of each Problem.
-constexpr std::pair<Slice, Slice> kWords[] = {
+constexpr std::pair<Slice, Slice> kProblemTexts[] = {
     {"none", "is healthy"},
     {"silent", "is not responding to the leader"},
     {"disk_hangs", "has a stalled disk"},
@@ -21,7 +21,7 @@ void WriteGroup(const GroupReport& group, Writer& out) {
   out.Id(group.durable);
   out.Bool(group.health.has_value());
   if (!group.health) return;
-  out.Varint(group.health->tolerance);
+  out.Varint(group.health->tolerated_failures);
   out.Varint(group.health->problems.size());
   for (const auto& [node, problem] : group.health->problems) {
     out.Id(node);
@@ -44,8 +44,12 @@ GroupReport ReadGroup(Reader& in) {
 
 }  // namespace
 
-Slice NameOf(Problem problem) { return kWords[std::size_t(problem)].first; }
-Slice TextOf(Problem problem) { return kWords[std::size_t(problem)].second; }
+Slice NameOf(Problem problem) {
+  return kProblemTexts[std::size_t(problem)].first;
+}
+Slice TextOf(Problem problem) {
+  return kProblemTexts[std::size_t(problem)].second;
+}
 
 std::string EncodeReport(const Report& report) {
   std::string bytes;

@@ -37,7 +37,7 @@ Slice TextOf(Problem problem);
 
 struct GroupHealth {
   // How many more nodes may fail while the group still serves.
-  std::uint32_t tolerance = 0;
+  std::uint32_t tolerated_failures = 0;
   std::map<NodeId, Problem> problems{};  // only members that have one
   bool operator==(const GroupHealth&) const = default;
 };

@@ -28,18 +28,18 @@ namespace wringer::daemon {
 class Accounts final : public gateway::Accounts {
  public:
   // What the node knows about the users on other nodes.
-  struct Peers {
+  struct PeerUserState {
     // False just after the start, while they may have newer users.
-    std::function<bool()> heard;
+    std::function<bool()> knows_users;
     // True if all that can be reached have the users of this node.
-    std::function<bool()> agree;
+    std::function<bool()> users_are_propagated;
   };
 
   // All pointers must outlive this object.
   Accounts(posix::World* world, gateway::Gateway* gateway, UserStore* store,
-           Peers peers);
+           PeerUserState peers);
 
-  bool CheckNow(gateway::Login* login) override;
+  bool TryCheckImmediately(gateway::Login* login) override;
   void Check(std::shared_ptr<gateway::Login> login,
              gateway::Waiter* waiter) override;
   void SetUser(std::string name, std::vector<std::string> rules,
@@ -48,10 +48,10 @@ class Accounts final : public gateway::Accounts {
                    gateway::Waiter* waiter) override;
 
  private:
-  struct Source {
+  struct LoginSource {
     std::deque<std::pair<std::shared_ptr<gateway::Login>, gateway::Waiter*>>
         queue;
-    Nanos pause = 0;  // after the last failure
+    Nanos backoff = 0;  // after the last failure
     Nanos failed_at = 0;
   };
 
@@ -64,24 +64,25 @@ class Accounts final : public gateway::Accounts {
   // Sets the result of `login` if its password was right before.
   bool CheckCachedPassword(gateway::Login* login) const;
   // The following functions block the calling fiber.
-  void Serve(const std::string& name);
+  void ProcessLoginQueue(const std::string& name);
   void Verify(gateway::Login* login);
-  void Fail(const gateway::Login& login, Source* source);
-  std::string Compute(absl::FunctionRef<std::string()> hash);
-  std::string Apply(const std::string& rule, gateway::User* user);
+  void RecordFailedLogin(const gateway::Login& login, LoginSource* source);
+  std::string HashOnWorkerThread(absl::FunctionRef<std::string()> hash);
+  std::string ApplyAclRule(const std::string& rule, gateway::User* user);
   // Commits the edit. Returns the error as a reply, or "" after waiting a
   // moment for the other nodes to learn of it.
-  std::string Change(absl::FunctionRef<std::string(gateway::Users*)> edit);
+  std::string CommitUserChange(
+      absl::FunctionRef<std::string(gateway::Users*)> edit);
 
   posix::World* const world_;
   gateway::Gateway* const gateway_;
   UserStore* const store_;
-  const Peers peers_;
-  const std::string key_;  // random, for the digests in verified_digests_
-  env::Mutex hashing_;
+  const PeerUserState peers_;
+  const std::string hmac_key_;  // random, for the digests in verified_digests_
+  env::Mutex hashing_mutex_;
   StringMap<std::string> verified_digests_;  // hash -> digest of its password
-  StringMap<Source> sources_;  // those with a queue or a recent failure
-  Nanos next_log_at_ = 0;      // limits the log to one failure a second
+  StringMap<LoginSource> sources_;  // those with a queue or a recent failure
+  Nanos next_log_at_ = 0;           // limits the log to one failure a second
 };
 
 }  // namespace wringer::daemon

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Nanos kPollInterval = 250 * kMillisecond;
 constexpr std::size_t kMaxListBytes = 512 << 10;
-constexpr int kMaxRounds = 10;
+constexpr int kMaxAttempts = 10;
 constexpr Slice kListFile = "/users";
 constexpr Slice kAppliedFile = "/users-declared";
 
@@ -31,7 +31,7 @@ client::Completion Execute(client::Operation operation, posix::Loop& loop,
                            gateway::Cluster* cluster) {
   struct Answer final : gateway::OperationSink {
     explicit Answer(posix::Loop* loop) : waiting(loop) {}
-    void OnOperation(client::Completion& completion) override {
+    void OnOperationDone(client::Completion& completion) override {
       done = std::move(completion);
       waiting.WakeAll();
     }
@@ -53,7 +53,7 @@ UserStore::UserStore(std::string dir, posix::World* world,
       replica_(replica),
       cluster_(cluster),
       on_change_(std::move(on_change)),
-      saving_(&world->loop()) {}
+      save_mutex_(&world->loop()) {}
 
 absl::Status UserStore::Start(gateway::Users declared) {
   declared_ = std::move(declared);
@@ -70,10 +70,11 @@ absl::Status UserStore::Start(gateway::Users declared) {
                      "users from the log"));
   }
   list_ = list.value_or(UserList());
-  applied_ = saved_applied_;
+  applied_declared_text_ = saved_applied_;
   // The file of a new node changes nothing in a list that exists already. But
   // it does change a list that `deploy restore` has put into the directory.
-  if (applied_.empty() && !list) applied_ = DeclaredText();
+  if (applied_declared_text_.empty() && !list)
+    applied_declared_text_ = DeclaredText();
   world_->loop().Spawn("users", [this] { Run(); });
   return absl::OkStatus();
 }
@@ -82,7 +83,7 @@ std::string UserStore::DeclaredText() const {
   return UserListText({.declared = declared_});
 }
 
-UserList UserStore::Current() const {
+UserList UserStore::EffectiveList() const {
   UserList current = list_;
   if (list_.version == 0 || HasUnappliedChanges())
     ApplyDeclaredUsers(declared_, &current);
@@ -111,15 +112,15 @@ void UserStore::Run() {
         list_.version == 0
             ? declared_ != gateway::DefaultUsers()
             : HasUnappliedChanges() ||
-                  (replica_->leads() && logged_version_ < list_.version);
+                  (replica_->is_leader() && logged_version_ < list_.version);
     // After a failure, the next round tries again.
-    if (writes) Commit(Current()).IgnoreError();
+    if (writes) Commit(EffectiveList()).IgnoreError();
   }
 }
 
 void UserStore::SaveFiles() {
-  const env::MutexLock lock(&saving_);
-  Save(kAppliedFile, applied_, &saved_applied_);
+  const env::MutexLock lock(&save_mutex_);
+  Save(kAppliedFile, applied_declared_text_, &saved_applied_);
   if (list_.version > 0) Save(kListFile, UserListText(list_), &saved_list_);
 }
 
@@ -134,10 +135,10 @@ void UserStore::Save(Slice name, std::string text, std::string* saved) {
 
 void UserStore::ReadLog() {
   const LogPosition at = replica_->applied();
-  if (at == read_at_) return;
+  if (at == last_read_position_) return;
   const auto value = replica_->engine()->Get(replica::kUsersKey);
   if (!value.ok()) return;  // the replica deals with corruption
-  read_at_ = at;
+  last_read_position_ = at;
   if (value->has_value()) AdoptFromLog(**value);
 }
 
@@ -149,13 +150,13 @@ void UserStore::AdoptFromLog(Slice value) {
   if (list && list->version >= list_.version) AdoptList(*std::move(list));
 }
 
-void UserStore::Offer(Slice text) {
+void UserStore::AdoptIfNewer(Slice text) {
   std::optional<UserList> list = ReadUserList(text);
   if (list && list->version > list_.version) AdoptList(*std::move(list));
 }
 
 void UserStore::AdoptList(UserList list) {
-  if (list.declared == declared_) applied_ = DeclaredText();
+  if (list.declared == declared_) applied_declared_text_ = DeclaredText();
   if (list == list_) return;
   list_ = std::move(list);
   world_->log().LogAlways(
@@ -171,7 +172,7 @@ absl::Status UserStore::Commit(UserList next) {
   ++next.version;
   client::Operation operation;
   operation.kind = wire::OpKind::kUsers;
-  operation.write_level = replica_->capabilities().default_write;
+  operation.write_level = replica_->capabilities().default_write_level;
   {
     Writer out(&operation.value);
     out.U64(next.version);
@@ -196,7 +197,7 @@ std::string UserStore::Change(
            "every node, and send SIGHUP";
   }
   // The leader of a new cluster raises the format within a second.
-  for (int i = 0; i < kMaxRounds && !LogHasUsers(); ++i)
+  for (int i = 0; i < kMaxAttempts && !LogHasUsers(); ++i)
     world_->loop().Sleep(kPollInterval);
   if (!LogHasUsers()) {
     return absl::StrCat(
@@ -204,8 +205,8 @@ std::string UserStore::Change(
         kFormatWithUsers, "; until then they are those of node.toml");
   }
   absl::Status done = absl::AbortedError("");
-  for (int i = 0; i < kMaxRounds && absl::IsAborted(done); ++i) {
-    UserList next = Current();
+  for (int i = 0; i < kMaxAttempts && absl::IsAborted(done); ++i) {
+    UserList next = EffectiveList();
     if (std::string error = edit(&next.users); !error.empty()) return error;
     const std::size_t bytes = UserListText(next).size();
     if (bytes > kMaxListBytes && bytes > UserListText(list_).size()) {

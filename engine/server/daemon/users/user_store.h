@@ -29,8 +29,8 @@ namespace wringer::daemon {
 class UserStore {
  public:
   // `replica` is that of the first data group. All pointers must outlive the
-  // store. `on_change` is called when Valid() may have changed; it must not
-  // yield.
+  // store. `on_change` is called when EffectiveUsers() may have changed; it
+  // must not yield.
   UserStore(std::string dir, posix::World* world, replica::Replica* replica,
             gateway::Cluster* cluster, std::function<void()> on_change);
 
@@ -40,7 +40,7 @@ class UserStore {
   // Call when node.toml has changed. Does not yield.
   void SetDeclared(gateway::Users declared);
   // Takes a list that another node has sent, if it is newer. Does not yield.
-  void Offer(Slice text);
+  void AdoptIfNewer(Slice text);
 
   // Applies `edit` to the newest users and commits them; repeats that if
   // another change comes first. `edit` may yield, and returns an error or "".
@@ -52,13 +52,15 @@ class UserStore {
   void SaveFiles();
 
   // The users who may log in now.
-  gateway::Users Valid() const { return Current().users; }
+  gateway::Users EffectiveUsers() const { return EffectiveList().users; }
   const UserList& list() const { return list_; }
 
  private:
   // list_, with the changes of node.toml that are not committed yet.
-  UserList Current() const;
-  bool HasUnappliedChanges() const { return applied_ != DeclaredText(); }
+  UserList EffectiveList() const;
+  bool HasUnappliedChanges() const {
+    return applied_declared_text_ != DeclaredText();
+  }
   std::string DeclaredText() const;
   bool LogHasUsers() const;
   void Run();
@@ -78,12 +80,13 @@ class UserStore {
   replica::Replica* const replica_;
   gateway::Cluster* const cluster_;
   const std::function<void()> on_change_;
-  env::Mutex saving_;
+  env::Mutex save_mutex_;
   gateway::Users declared_;
-  std::string applied_;  // the last DeclaredText() that was applied
+  // The last DeclaredText() that was applied.
+  std::string applied_declared_text_;
   UserList list_;
   std::uint64_t logged_version_ = 0;  // of the list that this replica has
-  LogPosition read_at_;               // where the replica was at ReadLog
+  LogPosition last_read_position_;    // where the replica was at ReadLog
   std::string saved_list_;
   std::string saved_applied_;
 };

@@ -99,10 +99,10 @@ class BatchingCluster::CombinedOp final : public OperationSink {
     return client::ReadOperation({}, read, parts_[0].operation.read_level);
   }
 
-  void OnOperation(Completion& done) override {
+  void OnOperationDone(Completion& done) override {
     const std::unique_ptr<CombinedOp> deleted_at_the_end(this);
-    if (!reads()) owner_->OnWritten();
-    if (parts_.size() == 1) return parts_[0].sink->OnOperation(done);
+    if (!reads()) owner_->OnPutBatchDone();
+    if (parts_.size() == 1) return parts_[0].sink->OnOperationDone(done);
     txn::MultiReadResult read;
     if (reads() && done.op_outcome == OpOutcome::kOk) {
       absl::StatusOr<txn::MultiReadResult> result = client::ReadResultOf(done);
@@ -131,7 +131,7 @@ class BatchingCluster::CombinedOp final : public OperationSink {
         one.reply.is_record = item.is_record;
         one.reply.value = std::move(item.value);
       }
-      part.sink->OnOperation(one);
+      part.sink->OnOperationDone(one);
     }
   }
 
@@ -143,11 +143,11 @@ class BatchingCluster::CombinedOp final : public OperationSink {
 };
 
 BatchingCluster::BatchingCluster(Cluster* cluster, env::Fibers* fibers,
-                                 bool combine, Read read)
+                                 bool combine, LocalReadFn read)
     : cluster_(cluster),
       fibers_(fibers),
-      combine_(combine),
-      read_(std::move(read)) {}
+      batching_enabled_(combine),
+      local_read_(std::move(read)) {}
 
 BatchingCluster::~BatchingCluster() {
   if (timer_.value() != 0) fibers_->CancelTimer(timer_);
@@ -155,19 +155,20 @@ BatchingCluster::~BatchingCluster() {
 
 std::unique_ptr<BatchingCluster::CombinedOp>* BatchingCluster::CombinedOpFor(
     const Operation& operation, std::size_t* puts) {
-  if (!combine_ || operation.value.size() > kMaxValueBytes) return nullptr;
+  if (!batching_enabled_ || operation.value.size() > kMaxValueBytes)
+    return nullptr;
   switch (operation.kind) {
     case OpKind::kGet:
-      return &gets_;
+      return &pending_gets_;
     case OpKind::kPut:
       *puts = 1;
-      return &puts_;
+      return &pending_puts_;
     case OpKind::kBatch: {
       // Join only batches of unconditional puts: the result of other batches
       // depends on what they read.
-      const bool blind = txn::DecodeBlindPuts(operation.value, &blind_);
-      *puts = blind_.size();
-      return blind ? &puts_ : nullptr;
+      const bool blind = txn::DecodeBlindPuts(operation.value, &scratch_puts_);
+      *puts = scratch_puts_.size();
+      return blind ? &pending_puts_ : nullptr;
     }
     default:
       return nullptr;
@@ -186,10 +187,11 @@ void BatchingCluster::Submit(std::uint64_t lane_hint, Operation operation,
   }
   if (*combined == nullptr) *combined = std::make_unique<CombinedOp>(this);
   (*combined)->Add(std::move(operation), puts, sink);
-  Arm(/*soon=*/combined == &gets_ || writing_ == 0);
+  ArmFlushTimer(/*soon=*/combined == &pending_gets_ ||
+                put_batches_in_flight_ == 0);
 }
 
-void BatchingCluster::Arm(bool soon) {
+void BatchingCluster::ArmFlushTimer(bool soon) {
   if (timer_.value() != 0) {
     if (armed_immediately_ || !soon) return;
     fibers_->CancelTimer(timer_);
@@ -200,18 +202,18 @@ void BatchingCluster::Arm(bool soon) {
 
 void BatchingCluster::OnTimer(std::uint64_t) {
   timer_ = env::TimerId{};
-  if (puts_ != nullptr) Send(std::move(puts_));
-  if (gets_ != nullptr) Send(std::move(gets_));
+  if (pending_puts_ != nullptr) Send(std::move(pending_puts_));
+  if (pending_gets_ != nullptr) Send(std::move(pending_gets_));
 }
 
 void BatchingCluster::Send(std::unique_ptr<CombinedOp> combined) {
-  if (!combined->reads()) ++writing_;
+  if (!combined->reads()) ++put_batches_in_flight_;
   CombinedOp::Send(std::move(combined), ++lane_hint_);
 }
 
-void BatchingCluster::OnWritten() {
-  --writing_;
-  if (puts_ != nullptr) Arm(/*soon=*/true);
+void BatchingCluster::OnPutBatchDone() {
+  --put_batches_in_flight_;
+  if (pending_puts_ != nullptr) ArmFlushTimer(/*soon=*/true);
 }
 
 }  // namespace wringer::gateway

@@ -25,19 +25,19 @@ namespace wringer::gateway {
 
 class BatchingCluster final : public Cluster, private env::TimerTarget {
  public:
-  // See Cluster::ReadNow.
-  using Read = absl::AnyInvocable<bool(Slice key, LocalValue* found)>;
+  // See Cluster::TryReadLocally.
+  using LocalReadFn = absl::AnyInvocable<bool(Slice key, LocalValue* found)>;
 
   // `cluster` and `fibers` must outlive this object. `combine` turns batching
   // on. Set it only if the cluster executes batches and has only one group.
   BatchingCluster(Cluster* cluster, env::Fibers* fibers, bool combine,
-                  Read read);
+                  LocalReadFn read);
   ~BatchingCluster() override;
 
   void Submit(std::uint64_t lane_hint, client::Operation operation,
               OperationSink* sink) override;
-  bool ReadNow(Slice key, LocalValue* found) override {
-    return read_(key, found);
+  bool TryReadLocally(Slice key, LocalValue* found) override {
+    return local_read_(key, found);
   }
   OpId ReserveOpIds(std::size_t count) override {
     return cluster_->ReserveOpIds(count);
@@ -51,7 +51,9 @@ class BatchingCluster final : public Cluster, private env::TimerTarget {
     cluster_->SubmitTo(lane_hint, group, std::move(operation), sink);
   }
   // Whether operations wait for their batch to be sent.
-  bool waiting() const { return puts_ != nullptr || gets_ != nullptr; }
+  bool has_unsent_batch() const {
+    return pending_puts_ != nullptr || pending_gets_ != nullptr;
+  }
 
  private:
   class CombinedOp;
@@ -62,23 +64,23 @@ class BatchingCluster final : public Cluster, private env::TimerTarget {
                                              std::size_t* puts);
   // Arms the timer that sends the batches: without a delay if `soon`, else
   // after kMaxWait.
-  void Arm(bool soon);
+  void ArmFlushTimer(bool soon);
   void OnTimer(std::uint64_t cookie) override;
   void Send(std::unique_ptr<CombinedOp> combined);
-  void OnWritten();
+  void OnPutBatchDone();
 
   Cluster* const cluster_;
   env::Fibers* const fibers_;
-  const bool combine_;
-  Read read_;
+  const bool batching_enabled_;
+  LocalReadFn local_read_;
   env::TimerId timer_;
   bool armed_immediately_ = false;  // the timer was armed without a delay
   std::uint64_t lane_hint_ = 0;     // grows with each batch, to use all lanes
-  std::size_t writing_ = 0;         // batches of puts in flight
+  std::size_t put_batches_in_flight_ = 0;  // batches of puts in flight
   // The batches that were not sent yet; null if there is none.
-  std::unique_ptr<CombinedOp> puts_;
-  std::unique_ptr<CombinedOp> gets_;
-  std::vector<txn::BlindPut> blind_;  // scratch space for CombinedOpFor
+  std::unique_ptr<CombinedOp> pending_puts_;
+  std::unique_ptr<CombinedOp> pending_gets_;
+  std::vector<txn::BlindPut> scratch_puts_;  // scratch space for CombinedOpFor
 };
 
 }  // namespace wringer::gateway

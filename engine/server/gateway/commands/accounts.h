@@ -16,7 +16,7 @@ struct Login {
   std::string password;
   std::string address;  // of the client
   // The result: the user's hash that the password matches; "" if there is none.
-  std::string hash{};
+  std::string matched_hash{};
 };
 
 // A connection that waits for Accounts. Call Finish exactly once, also if the
@@ -33,7 +33,7 @@ class Accounts {
  public:
   virtual ~Accounts() = default;
   // Returns true if `login` has its result already.
-  virtual bool CheckNow(Login* login) = 0;
+  virtual bool TryCheckImmediately(Login* login) = 0;
   // Sets the result of `login` later, and then finishes `waiter` with "".
   virtual void Check(std::shared_ptr<Login> login, Waiter* waiter) = 0;
   // These finish `waiter` with the reply to ACL SETUSER or ACL DELUSER.

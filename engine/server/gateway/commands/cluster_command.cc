@@ -24,14 +24,14 @@ namespace {
 constexpr std::int64_t kLastSlot = 16'383;
 
 // Redis names nodes by 40 hexadecimal digits.
-std::string IdOf(NodeId node) {
+std::string RedisNodeId(NodeId node) {
   return absl::StrCat(std::string(32, '0'),
                       absl::Hex(node.value(), absl::kZeroPad8));
 }
 
 // Splits "127.0.0.1:6379" into host and port. Removes the brackets of an IPv6
 // address.
-std::pair<std::string, std::int64_t> Parts(Slice address) {
+std::pair<std::string, std::int64_t> SplitHostPort(Slice address) {
   const std::size_t colon = address.rfind(':');
   if (colon == Slice::npos) return {std::string(address), 0};
   Slice host = address.substr(0, colon);
@@ -46,19 +46,19 @@ std::pair<std::string, std::int64_t> Parts(Slice address) {
 }
 
 void WriteNode(const Member& member, Writer& out) {
-  const auto [host, port] = Parts(member.address);
+  const auto [host, port] = SplitHostPort(member.address);
   out.Array(4);
   out.Bulk(host);
   out.Integer(port);
-  out.Bulk(IdOf(member.node));
+  out.Bulk(RedisNodeId(member.node));
   out.Array(0);
 }
 
 void WriteShardNode(const Member& member, Writer& out) {
-  const auto [host, port] = Parts(member.address);
+  const auto [host, port] = SplitHostPort(member.address);
   out.Map(7);
   out.Bulk("id");
-  out.Bulk(IdOf(member.node));
+  out.Bulk(RedisNodeId(member.node));
   out.Bulk("port");
   out.Integer(port);
   out.Bulk("ip");
@@ -74,12 +74,12 @@ void WriteShardNode(const Member& member, Writer& out) {
 }
 
 std::string NodeLines(const std::vector<Member>& members, NodeId self) {
-  const std::string leader = IdOf(members.front().node);
+  const std::string leader = RedisNodeId(members.front().node);
   std::string lines;
   for (const Member& member : members) {
-    const auto [host, port] = Parts(member.address);
-    absl::StrAppend(&lines, IdOf(member.node), " ", host, ":", port, "@", port,
-                    " ", member.node == self ? "myself," : "",
+    const auto [host, port] = SplitHostPort(member.address);
+    absl::StrAppend(&lines, RedisNodeId(member.node), " ", host, ":", port, "@",
+                    port, " ", member.node == self ? "myself," : "",
                     member.leads ? "master - " : "slave ",
                     member.leads ? "" : leader + " ", "0 0 1 ",
                     member.reachable ? "connected" : "disconnected",
@@ -105,23 +105,23 @@ std::string Connection::Redirection(const resp::CommandInfo& command) const {
                       " ", members.front().address);
 }
 
-void Connection::Cluster(Writer& out) const {
+void Connection::HandleCluster(Writer& out) const {
   const std::string word = absl::AsciiStrToUpper(parser_[1]);
   if (word == "KEYSLOT" && parser_.size() == 3) {
     return out.Integer(shard::SlotOf(parser_[2]));
   }
   const NodeId self = gateway_->host->Self();
-  if (word == "MYID") return out.Bulk(IdOf(self));
+  if (word == "MYID") return out.Bulk(RedisNodeId(self));
   const std::vector<Member> members = gateway_->host->Nodes();
   if (word == "INFO") {
-    return out.Text(absl::StrCat(
+    return out.VerbatimString(absl::StrCat(
         "cluster_state:", members.empty() ? "fail" : "ok",
         "\r\ncluster_slots_assigned:", kLastSlot + 1,
         "\r\ncluster_slots_ok:", members.empty() ? 0 : kLastSlot + 1,
         "\r\ncluster_known_nodes:", members.size(), "\r\ncluster_size:1\r\n"));
   }
   if (members.empty()) return out.Error("CLUSTERDOWN there is no leader");
-  if (word == "NODES") return out.Text(NodeLines(members, self));
+  if (word == "NODES") return out.VerbatimString(NodeLines(members, self));
   if (word == "SLOTS") {
     out.Array(1);
     out.Array(2 + members.size());

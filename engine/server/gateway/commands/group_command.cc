@@ -34,7 +34,7 @@ NodeId NodeOfName(Slice name) {
 
 }  // namespace
 
-void Connection::Group(resp::Writer& out) const {
+void Connection::HandleGroup(resp::Writer& out) const {
   if (!is_operator_) {
     return out.Error(
         "NOPERM GROUP requires a connection to admin.sock in the node's "

@@ -12,22 +12,23 @@ namespace {
 
 std::vector<std::string> StatsOf(const Gateway& gateway) {
   const GatewayStats& stats = gateway.stats;
-  return {absl::StrCat("total_connections_received:", stats.connections),
-          absl::StrCat("total_commands_processed:", stats.commands),
-          absl::StrCat("keyspace_hits:", stats.hits),
-          absl::StrCat("keyspace_misses:", stats.misses),
-          "evicted_keys:0",
-          "pubsub_channels:0",
-          "pubsub_patterns:0",
-          absl::StrCat("acl_access_denied_auth:", gateway.denials.logins),
-          absl::StrCat("acl_access_denied_cmd:", gateway.denials.commands),
-          absl::StrCat("acl_access_denied_key:", gateway.denials.keys)};
+  return {
+      absl::StrCat("total_connections_received:", stats.connections),
+      absl::StrCat("total_commands_processed:", stats.commands),
+      absl::StrCat("keyspace_hits:", stats.hits),
+      absl::StrCat("keyspace_misses:", stats.misses),
+      "evicted_keys:0",
+      "pubsub_channels:0",
+      "pubsub_patterns:0",
+      absl::StrCat("acl_access_denied_auth:", gateway.denials.denied_logins),
+      absl::StrCat("acl_access_denied_cmd:", gateway.denials.denied_commands),
+      absl::StrCat("acl_access_denied_key:", gateway.denials.denied_keys)};
 }
 
 std::vector<std::string> CommandStatsOf(const GatewayStats& stats) {
   std::vector<std::string> lines;
   for (const resp::CommandInfo& command : resp::AllCommands()) {
-    const std::uint64_t calls = stats.by_command[std::size_t(command.id)];
+    const std::uint64_t calls = stats.calls_by_command[std::size_t(command.id)];
     if (calls == 0) continue;
     const auto micros = std::uint64_t(
         stats.time_by_command[std::size_t(command.id)] / kMicrosecond);
@@ -64,7 +65,7 @@ bool IsWanted(Slice section, const resp::Parser& words) {
 
 }  // namespace
 
-void Connection::Info(resp::Writer& out) const {
+void Connection::HandleInfo(resp::Writer& out) const {
   std::vector<GatewayHost::Section> sections = gateway_->host->Info();
   AddTo("Clients",
         {absl::StrCat("connected_clients:", gateway_->connections.size()),
@@ -79,7 +80,7 @@ void Connection::Info(resp::Writer& out) const {
     absl::StrAppend(&text, "# ", name, "\r\n");
     for (const std::string& line : lines) absl::StrAppend(&text, line, "\r\n");
   }
-  out.Text(text);
+  out.VerbatimString(text);
 }
 
 }  // namespace wringer::gateway

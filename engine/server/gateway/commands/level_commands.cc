@@ -28,7 +28,8 @@ using wire::WriteLevelKind;
 
 // Reads the number in "k(2)" or "bounded(50ms)". Returns nullopt if `text` has
 // another form.
-std::optional<std::uint32_t> NumberIn(Slice text, Slice begin, Slice end) {
+std::optional<std::uint32_t> ParseNumberBetween(Slice text, Slice begin,
+                                                Slice end) {
   std::uint32_t number = 0;
   if (!absl::ConsumePrefix(&text, begin) || !absl::ConsumeSuffix(&text, end)) {
     return {};
@@ -44,9 +45,10 @@ std::optional<ReadLevel> ParseRead(Slice text, ReadLevelKind kind) {
     const ReadLevel level{.kind = kind};
     return LevelName(level) == text ? std::optional(level) : std::nullopt;
   }
-  const std::optional<std::uint32_t> bound = NumberIn(text, "bounded(", "ms)");
+  const std::optional<std::uint32_t> bound =
+      ParseNumberBetween(text, "bounded(", "ms)");
   if (!bound) return {};
-  return ReadLevel{.kind = kind, .bound = *bound * kMillisecond};
+  return ReadLevel{.kind = kind, .max_staleness = *bound * kMillisecond};
 }
 
 std::optional<WriteLevel> ParseWrite(Slice text, WriteLevelKind kind) {
@@ -54,30 +56,31 @@ std::optional<WriteLevel> ParseWrite(Slice text, WriteLevelKind kind) {
     const WriteLevel level{.kind = kind};
     return LevelName(level) == text ? std::optional(level) : std::nullopt;
   }
-  const std::optional<std::uint32_t> copies = NumberIn(text, "k(", ")");
+  const std::optional<std::uint32_t> copies =
+      ParseNumberBetween(text, "k(", ")");
   if (!copies) return {};
   return WriteLevel{.kind = kind, .copies = *copies};
 }
 
-Slice Pattern(ReadLevelKind kind) {
+Slice ExampleSyntax(ReadLevelKind kind) {
   return kind == ReadLevelKind::kBounded ? "bounded(50ms)" : Slice();
 }
-Slice Pattern(WriteLevelKind kind) {
+Slice ExampleSyntax(WriteLevelKind kind) {
   return kind == WriteLevelKind::kCopies ? "k(2)" : Slice();
 }
 
 // Sets `*level` to the level that `text` names. Returns an error if that level
 // is not in `offered`, else an empty string.
 template <typename Level, typename Kind, typename Parse>
-std::string Choose(Slice text, const std::vector<Kind>& offered, Parse parse,
-                   Level* level) {
+std::string SelectLevel(Slice text, const std::vector<Kind>& offered,
+                        Parse parse, Level* level) {
   std::string names;
   for (const Kind kind : offered) {
     if (const std::optional<Level> found = parse(text, kind)) {
       *level = *found;
       return {};
     }
-    const Slice pattern = Pattern(kind);
+    const Slice pattern = ExampleSyntax(kind);
     absl::StrAppend(&names, " ",
                     pattern.empty() ? LevelName(Level{.kind = kind})
                                     : std::string(pattern));
@@ -93,11 +96,12 @@ bool Connection::ChangesLevels(resp::CommandId id) {
          id == resp::CommandId::kReadwrite || id == resp::CommandId::kReset;
 }
 
-std::string Connection::ChooseRead(Slice level) {
-  return Choose(level, gateway_->options.read_levels, ParseRead, &read_level_);
+std::string Connection::SetReadLevel(Slice level) {
+  return SelectLevel(level, gateway_->options.read_levels, ParseRead,
+                     &read_level_);
 }
 
-void Connection::Levels(resp::Writer& out) {
+void Connection::HandleLevels(resp::Writer& out) {
   const ReadLevel read = read_level_;
   const WriteLevel write = write_level_;
   for (std::size_t i = 1; i < parser_.size(); i += 2) {
@@ -105,10 +109,10 @@ void Connection::Levels(resp::Writer& out) {
     std::string error = "ERR syntax error";
     if (i + 1 < parser_.size()) {
       const std::string level = absl::AsciiStrToLower(parser_[i + 1]);
-      if (word == "READ") error = ChooseRead(level);
+      if (word == "READ") error = SetReadLevel(level);
       if (word == "WRITE") {
-        error = Choose(level, gateway_->options.write_levels, ParseWrite,
-                       &write_level_);
+        error = SelectLevel(level, gateway_->options.write_levels, ParseWrite,
+                            &write_level_);
       }
     }
     if (error.empty()) continue;
@@ -127,7 +131,7 @@ void Connection::Levels(resp::Writer& out) {
 void Connection::SetReadonly(bool readonly, resp::Writer& out) {
   std::string error;
   if (readonly && !gateway_->options.leaderless) {
-    error = ChooseRead("session");
+    error = SetReadLevel("session");
   } else if (!readonly) {
     read_level_ = gateway_->options.read_level;
   }

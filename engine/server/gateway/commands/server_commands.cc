@@ -84,37 +84,37 @@ std::string Connection::ExecuteLocal(const CommandInfo& command) {
   Writer out(protocol_, &reply);
   switch (command.id) {
     case CommandId::kAcl:
-      Acl(out);
+      HandleAcl(out);
       break;
     case CommandId::kAuth:
-      Auth(out);
+      HandleAuth(out);
       break;
     case CommandId::kClient:
-      Client(out);
+      HandleClient(out);
       break;
     case CommandId::kCommand:
-      Command(out);
+      HandleCommand(out);
       break;
     case CommandId::kCluster:
-      Cluster(out);
+      HandleCluster(out);
       break;
     case CommandId::kConfig:
-      Config(out);
+      HandleConfig(out);
       break;
     case CommandId::kEcho:
       out.Bulk(parser_[1]);
       break;
     case CommandId::kGroup:
-      Group(out);
+      HandleGroup(out);
       break;
     case CommandId::kHello:
-      Hello(out);
+      HandleHello(out);
       break;
     case CommandId::kInfo:
-      Info(out);
+      HandleInfo(out);
       break;
     case CommandId::kLevels:
-      Levels(out);
+      HandleLevels(out);
       break;
     case CommandId::kReadonly:
     case CommandId::kReadwrite:
@@ -135,35 +135,35 @@ std::string Connection::ExecuteLocal(const CommandInfo& command) {
       out.Simple("RESET");
       break;
     case CommandId::kSelect:
-      Select(out);
+      HandleSelect(out);
       break;
     case CommandId::kSlowlog:
-      ShowSlow(out);
+      HandleSlowLog(out);
       break;
     case CommandId::kTime:
-      Time(out);
+      HandleTime(out);
       break;
     default:
-      Ping(out);
+      HandlePing(out);
   }
   return reply;
 }
 
-void Connection::Ping(Writer& out) const {
+void Connection::HandlePing(Writer& out) const {
   if (parser_.size() > 2) {
     return out.Error("ERR wrong number of arguments for 'ping' command");
   }
   parser_.size() == 1 ? out.Simple("PONG") : out.Bulk(parser_[1]);
 }
 
-void Connection::Select(Writer& out) const {
+void Connection::HandleSelect(Writer& out) const {
   const std::optional<std::int64_t> index = ParseInteger(parser_[1]);
   if (!index) return out.Error(kNotInteger);
   if (*index != 0) return out.Error("ERR DB index is out of range");
   out.Simple("OK");
 }
 
-void Connection::Time(Writer& out) const {
+void Connection::HandleTime(Writer& out) const {
   const Nanos now = gateway_->env->clock->Wall();
   out.Array(2);
   out.Bulk(absl::StrCat(now / kSecond));
@@ -172,7 +172,7 @@ void Connection::Time(Writer& out) const {
 
 // ---- the connection ----
 
-void Connection::Hello(Writer& out) {
+void Connection::HandleHello(Writer& out) {
   std::size_t i = 1;
   int protocol = protocol_;
   if (parser_.size() > 1) {
@@ -236,8 +236,8 @@ void Connection::SetName(Slice name, Writer& out) {
 }
 
 std::string Connection::Describe() const {
-  const Nanos age = gateway_->env->clock->Monotonic() - since_;
-  const std::size_t input = parser_.buffered();
+  const Nanos age = gateway_->env->clock->Monotonic() - connected_at_;
+  const std::size_t input = parser_.buffered_bytes();
   const std::size_t output = sink_->output()->size();
   return absl::StrCat(
       "id=", id_, " addr=", address_, " name=", name_, " age=", age / kSecond,
@@ -249,7 +249,7 @@ std::string Connection::Describe() const {
       " lib-ver=", library_version_);
 }
 
-void Connection::Client(Writer& out) {
+void Connection::HandleClient(Writer& out) {
   const std::string word = Upper(parser_[1]);
   const std::size_t size = parser_.size();
   if (word == "ID" && size == 2) {
@@ -268,13 +268,13 @@ void Connection::Client(Writer& out) {
         std::string(parser_[3]);
     out.Simple("OK");
   } else if (word == "INFO" && size == 2) {
-    out.Text(absl::StrCat(Describe(), "\n"));
+    out.VerbatimString(absl::StrCat(Describe(), "\n"));
   } else if (word == "LIST" && size == 2) {
     std::string lines;
     for (const auto& [id, connection] : gateway_->connections) {
       absl::StrAppend(&lines, connection->Describe(), "\n");
     }
-    out.Text(lines);
+    out.VerbatimString(lines);
   } else if (word == "KILL" && size >= 3) {
     KillClients(out);
   } else {
@@ -302,11 +302,11 @@ void Connection::KillClients(Writer& out) {
 
 // ---- the server ----
 
-void Connection::Command(Writer& out) const {
+void Connection::HandleCommand(Writer& out) const {
   const auto all = resp::AllCommands();
   const std::string word = parser_.size() == 1 ? "" : Upper(parser_[1]);
   if (word == "COUNT") return out.Integer(std::int64_t(all.size()));
-  if (word == "GETKEYS") return CommandKeys(out);
+  if (word == "GETKEYS") return HandleCommandGetKeys(out);
   if (!word.empty() && word != "DOCS" && word != "INFO" && word != "LIST") {
     return UnknownSubcommand("COMMAND", parser_[1], out);
   }
@@ -333,7 +333,7 @@ void Connection::Command(Writer& out) const {
   }
 }
 
-void Connection::CommandKeys(Writer& out) const {
+void Connection::HandleCommandGetKeys(Writer& out) const {
   const CommandInfo* const command =
       parser_.size() < 3 ? nullptr : resp::FindCommand(parser_[2]);
   if (command == nullptr) return out.Error("ERR Invalid command specified");
@@ -356,7 +356,7 @@ void Connection::CommandKeys(Writer& out) const {
 }
 
 // Only the SLOWLOG settings can be set. They are lost at the next restart.
-void Connection::SetConfig(Writer& out) {
+void Connection::HandleConfigSet(Writer& out) {
   if (parser_.size() % 2 == 1) {
     return out.Error("ERR wrong number of arguments for 'config|set' command");
   }
@@ -373,19 +373,19 @@ void Connection::SetConfig(Writer& out) {
           "restart");
     }
     if (!value || *value < (least ? -1 : 0)) return out.Error(kNotInteger);
-    least ? gateway_->slow.set_threshold(
+    least ? gateway_->slow_log.set_threshold(
                 std::min(*value,
                          std::numeric_limits<Nanos>::max() / kMicrosecond) *
                 kMicrosecond)
-          : gateway_->slow.set_max_entries(std::size_t(*value));
+          : gateway_->slow_log.set_max_entries(std::size_t(*value));
     gateway_->options.config[name] = absl::StrCat(*value);
   }
   out.Simple("OK");
 }
 
-void Connection::Config(Writer& out) {
+void Connection::HandleConfig(Writer& out) {
   const std::string word = Upper(parser_[1]);
-  if (word == "SET" && parser_.size() > 2) return SetConfig(out);
+  if (word == "SET" && parser_.size() > 2) return HandleConfigSet(out);
   if (word != "GET" || parser_.size() < 3) {
     return UnknownSubcommand("CONFIG", parser_[1], out);
   }
@@ -405,12 +405,12 @@ void Connection::Config(Writer& out) {
 }
 
 // SLOWLOG GET [count] | LEN | RESET
-void Connection::ShowSlow(Writer& out) {
+void Connection::HandleSlowLog(Writer& out) {
   const std::string word = Upper(parser_[1]);
-  const std::deque<SlowCommand>& all = gateway_->slow.entries();
+  const std::deque<SlowCommand>& all = gateway_->slow_log.entries();
   if (word == "LEN") return out.Integer(std::int64_t(all.size()));
   if (word == "RESET") {
-    gateway_->slow.Clear();
+    gateway_->slow_log.Clear();
     return out.Simple("OK");
   }
   if (word != "GET" || parser_.size() > 3) {
@@ -428,45 +428,46 @@ void Connection::ShowSlow(Writer& out) {
     const SlowCommand& one = all[i];
     out.Array(6);
     out.Integer(std::int64_t(one.id));
-    out.Integer(one.at / kSecond);
-    out.Integer(one.took / kMicrosecond);
+    out.Integer(one.ended_at / kSecond);
+    out.Integer(one.duration / kMicrosecond);
     out.Array(one.words.size());
     for (const std::string& text : one.words) out.Bulk(text);
-    out.Bulk(one.client);
-    out.Bulk(one.name);
+    out.Bulk(one.client_address);
+    out.Bulk(one.client_name);
   }
 }
 
 void Connection::SaveForSlowLog() {
-  if (!run_.empty() || !gateway_->slow.on()) return;
+  if (!run_.empty() || !gateway_->slow_log.enabled()) return;
   if (MayHavePassword(last_command_->id)) {
-    words_ = {std::string(parser_[0]), "(redacted)"};
+    slow_log_words_ = {std::string(parser_[0]), "(redacted)"};
     return;
   }
   const std::size_t size = parser_.size();
   const bool cut = size > SlowLog::kMaxWords;
   const std::size_t kept = cut ? SlowLog::kMaxWords - 1 : size;
-  words_.resize(kept);  // the strings keep their memory
+  slow_log_words_.resize(kept);  // the strings keep their memory
   for (std::size_t i = 0; i < kept; ++i) {
     const Slice word = parser_[i];
-    const Slice part = word.substr(0, SlowLog::kMaxBytes);
-    words_[i].assign(part.data(), part.size());
-    if (word.size() <= SlowLog::kMaxBytes) continue;
-    absl::StrAppend(&words_[i], "... (", word.size() - SlowLog::kMaxBytes,
-                    " more bytes)");
+    const Slice part = word.substr(0, SlowLog::kMaxBytesPerWord);
+    slow_log_words_[i].assign(part.data(), part.size());
+    if (word.size() <= SlowLog::kMaxBytesPerWord) continue;
+    absl::StrAppend(&slow_log_words_[i], "... (",
+                    word.size() - SlowLog::kMaxBytesPerWord, " more bytes)");
   }
   if (cut) {
-    words_.push_back(absl::StrCat("... (", size - kept, " more arguments)"));
+    slow_log_words_.push_back(
+        absl::StrCat("... (", size - kept, " more arguments)"));
   }
 }
 
 void Connection::MaybeLogSlow(Nanos took) {
-  if (!gateway_->slow.Wants(took)) return;
-  gateway_->slow.Add({.at = gateway_->env->clock->Wall(),
-                      .took = took,
-                      .words = words_,
-                      .client = address_,
-                      .name = name_});
+  if (!gateway_->slow_log.ShouldLog(took)) return;
+  gateway_->slow_log.Add({.ended_at = gateway_->env->clock->Wall(),
+                          .duration = took,
+                          .words = slow_log_words_,
+                          .client_address = address_,
+                          .client_name = name_});
 }
 
 }  // namespace wringer::gateway

@@ -25,7 +25,7 @@ bool SecondWordIs(const resp::Parser& words, Slice word) {
   return words.size() > 1 && absl::EqualsIgnoreCase(words[1], word);
 }
 
-bool Flushes(const CommandInfo& command) {
+bool IsFlushCommand(const CommandInfo& command) {
   return command.id == CommandId::kFlushall ||
          command.id == CommandId::kFlushdb;
 }
@@ -41,23 +41,23 @@ bool IsAdministrative(const CommandInfo& command, const resp::Parser& words) {
     case CommandId::kQuery:
       return query::IsIndexCommand(words[1]);
     default:
-      return command.id == CommandId::kSlowlog || Flushes(command);
+      return command.id == CommandId::kSlowlog || IsFlushCommand(command);
   }
 }
 
 // Returns the right that the command needs and `permissions` lacks, or "".
 Slice MissingPermission(const Permissions& permissions,
                         const CommandInfo& command, const resp::Parser& words) {
-  if (!permissions.administers && IsAdministrative(command, words))
+  if (!permissions.can_administer && IsAdministrative(command, words))
     return "@admin";
   const bool steps = command.access == Access::kKeyspace;
-  if (command.access == Access::kWrite || Flushes(command) ||
+  if (command.access == Access::kWrite || IsFlushCommand(command) ||
       (steps && command.first_key > 0)) {
-    return permissions.writes ? "" : "@write";
+    return permissions.can_write ? "" : "@write";
   }
   const bool reads = command.access == Access::kRead || steps ||
                      command.id == CommandId::kWatch;
-  return reads && !permissions.reads ? "@read" : "";
+  return reads && !permissions.can_read ? "@read" : "";
 }
 
 // The name and the password in AUTH or HELLO.
@@ -135,7 +135,7 @@ bool Connection::AwaitsLogin(const CommandInfo& command) {
   login_ = std::make_shared<Login>(Login{.user = std::string(given->first),
                                          .password = std::string(given->second),
                                          .address = address_});
-  if (gateway_->accounts->CheckNow(login_.get())) return false;
+  if (gateway_->accounts->TryCheckImmediately(login_.get())) return false;
   Waiter* const waiter = new Waiter(this);
   Await(waiter, RequestKind::kRead, /*commands=*/0);
   gateway_->accounts->Check(login_, waiter);
@@ -147,7 +147,7 @@ bool Connection::MayLogIn(Slice name) const {
   // The user may have changed while the password was checked.
   const User* const user = FindEnabled(name);
   return user != nullptr && login_ != nullptr && login_->user == name &&
-         absl::c_linear_search(user->hashes, login_->hash);
+         absl::c_linear_search(user->hashes, login_->matched_hash);
 }
 
 void Connection::LogInAs(Slice name) {
@@ -169,11 +169,11 @@ void Connection::OnUsersChanged() {
   }
   // The queued commands were checked against the old rights.
   if (transaction_ && user->permissions != permissions_)
-    transaction_->broken = true;
+    transaction_->has_refused_command = true;
   permissions_ = user->permissions;
 }
 
-void Connection::Auth(Writer& out) {
+void Connection::HandleAuth(Writer& out) {
   if (parser_.size() > 3) return out.Error("ERR syntax error");
   const Slice name = parser_.size() == 3 ? parser_[1] : Slice(kDefaultUser);
   if (parser_.size() == 2 && NeedsNoPassword(name)) {
@@ -225,7 +225,7 @@ bool Connection::StartUserChange(const CommandInfo& command) {
   return true;
 }
 
-void Connection::Acl(Writer& out) const {
+void Connection::HandleAcl(Writer& out) const {
   const std::string word = absl::AsciiStrToUpper(parser_[1]);
   const Users& users = gateway_->options.users;
   if (word == "WHOAMI" && parser_.size() == 2) return out.Bulk(user_);
@@ -247,7 +247,7 @@ void Connection::Acl(Writer& out) const {
 }
 
 void Connection::ShowDenials(Writer& out) const {
-  std::deque<Denial>& all = gateway_->denials.newest;
+  std::deque<Denial>& all = gateway_->denials.recent;
   std::optional<std::int64_t> count = 10;
   if (parser_.size() == 3 && absl::EqualsIgnoreCase(parser_[2], "RESET")) {
     all.clear();

@@ -22,32 +22,32 @@ struct Denial {
 };
 
 struct Denials {
-  static constexpr std::size_t kMax = 128;
+  static constexpr std::size_t kMaxEntries = 128;
 
   // Equal denials share an entry, so that one client cannot displace all
   // others.
   void Add(Denial denial) {
-    ++(denial.reason == "auth"  ? logins
-       : denial.reason == "key" ? keys
-                                : commands);
-    for (auto old = newest.begin(); old != newest.end(); ++old) {
+    ++(denial.reason == "auth"  ? denied_logins
+       : denial.reason == "key" ? denied_keys
+                                : denied_commands);
+    for (auto old = recent.begin(); old != recent.end(); ++old) {
       if (old->reason != denial.reason || old->command != denial.command ||
           old->user != denial.user) {
         continue;
       }
       denial.count += old->count;
-      newest.erase(old);
+      recent.erase(old);
       break;
     }
-    newest.push_front(std::move(denial));
-    if (newest.size() > kMax) newest.pop_back();
+    recent.push_front(std::move(denial));
+    if (recent.size() > kMaxEntries) recent.pop_back();
   }
 
-  std::deque<Denial> newest;  // the newest first
+  std::deque<Denial> recent;  // the newest first
   // Totals since the start, by reason.
-  std::uint64_t logins = 0;
-  std::uint64_t commands = 0;
-  std::uint64_t keys = 0;
+  std::uint64_t denied_logins = 0;
+  std::uint64_t denied_commands = 0;
+  std::uint64_t denied_keys = 0;
 };
 
 }  // namespace wringer::gateway

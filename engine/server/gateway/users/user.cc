@@ -26,7 +26,7 @@ bool IsHex(Slice text) {
 }
 
 // Returns "a*b" for the pattern "a\*b*", and nullopt if it is no prefix.
-std::optional<std::string> PrefixIn(Slice pattern) {
+std::optional<std::string> PrefixOfPattern(Slice pattern) {
   if (!absl::ConsumeSuffix(&pattern, "*")) return {};
   std::string prefix;
   for (std::size_t i = 0; i < pattern.size(); ++i) {
@@ -37,8 +37,8 @@ std::optional<std::string> PrefixIn(Slice pattern) {
   return prefix;
 }
 
-std::string AddKeys(Slice pattern, Permissions* permissions) {
-  const std::optional<std::string> prefix = PrefixIn(pattern);
+std::string AddKeyPattern(Slice pattern, Permissions* permissions) {
+  const std::optional<std::string> prefix = PrefixOfPattern(pattern);
   if (!prefix || prefix->find_first_of(" \n") != std::string::npos) {
     return "a pattern must be a prefix without spaces, followed by *, such as "
            "~orders:*";
@@ -51,7 +51,7 @@ std::string AddKeys(Slice pattern, Permissions* permissions) {
   return {};
 }
 
-std::string ChangeHash(bool adds, Slice text, User* user) {
+std::string AddOrRemoveHash(bool adds, Slice text, User* user) {
   const std::optional<PasswordHash> read = ReadHash(text);
   if (!read) return "a hash must come from `wringerd hash`, or be a SHA-256";
   const std::string hash = HashText(*read);
@@ -75,9 +75,9 @@ std::string ChangePermission(bool grants, Slice name,
     return "only the categories @read, @write, @admin and @all are supported, "
            "not individual commands";
   }
-  if (all || name == "@read") permissions->reads = grants;
-  if (all || name == "@write") permissions->writes = grants;
-  if (all || admin) permissions->administers = grants;
+  if (all || name == "@read") permissions->can_read = grants;
+  if (all || name == "@write") permissions->can_write = grants;
+  if (all || admin) permissions->can_administer = grants;
   return {};
 }
 
@@ -113,9 +113,9 @@ std::string HashText(const PasswordHash& hash) {
 std::string ApplyRule(Slice rule, User* user) {
   const std::string word = absl::AsciiStrToLower(rule);
   const char sign = rule.empty() ? ' ' : rule.front();
-  if (sign == '~') return AddKeys(rule.substr(1), &user->permissions);
+  if (sign == '~') return AddKeyPattern(rule.substr(1), &user->permissions);
   if (sign == '#' || sign == '!') {
-    return ChangeHash(sign == '#', rule.substr(1), user);
+    return AddOrRemoveHash(sign == '#', rule.substr(1), user);
   }
   if (sign == '+' || sign == '-') {
     return ChangePermission(sign == '+', Slice(word).substr(1),
@@ -156,11 +156,12 @@ std::string KeyRulesOf(const Permissions& permissions) {
 }
 
 std::string CommandRulesOf(const Permissions& permissions) {
-  if (permissions.reads && permissions.writes && permissions.administers)
+  if (permissions.can_read && permissions.can_write &&
+      permissions.can_administer)
     return "+@all";
-  return absl::StrCat("-@all", permissions.reads ? " +@read" : "",
-                      permissions.writes ? " +@write" : "",
-                      permissions.administers ? " +@admin" : "");
+  return absl::StrCat("-@all", permissions.can_read ? " +@read" : "",
+                      permissions.can_write ? " +@write" : "",
+                      permissions.can_administer ? " +@admin" : "");
 }
 
 std::string RulesOf(const User& user) {

@@ -18,10 +18,10 @@
 namespace wringer::gateway {
 
 struct Permissions {
-  bool reads = false;
-  bool writes = false;
-  // Users, settings, indexes, other clients; with `writes` also FLUSHALL.
-  bool administers = false;
+  bool can_read = false;
+  bool can_write = false;
+  // Users, settings, indexes, other clients; with `can_write` also FLUSHALL.
+  bool can_administer = false;
   // The user may use only keys that begin with one of these. {""}: all keys.
   std::vector<std::string> prefixes{};
 

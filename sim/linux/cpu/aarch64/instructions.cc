@@ -17,7 +17,7 @@ CodeUnit InstructionAt(Slice code, std::size_t at) {
 }
 
 // ldxr, stxr and their variants, including those for pairs.
-bool IsExclusive(CodeUnit instruction) {
+bool IsExclusiveLoadOrStore(CodeUnit instruction) {
   return (instruction & 0x3fa0'0000) == 0x0800'0000 ||
          (instruction & 0xbfa0'0000) == 0x8820'0000;
 }
@@ -33,18 +33,19 @@ std::optional<std::uint64_t> BreakpointOf(const siginfo_t& info,
 
 // A stop between an exclusive load and its store makes the store fail, so a
 // program that is stepped would retry for ever.
-bool CanStep(Slice code) {
+bool CanSingleStep(Slice code) {
   constexpr CodeUnit kLoads = 1 << 22;
   if (InstructionAt(code, 0) == kSyscall) return false;
   for (std::size_t at = 0; at < kMaxDecodedBytes; at += sizeof(CodeUnit)) {
     const CodeUnit instruction = InstructionAt(code, at);
-    if (IsExclusive(instruction)) return at > 0 && (instruction & kLoads) != 0;
+    if (IsExclusiveLoadOrStore(instruction))
+      return at > 0 && (instruction & kLoads) != 0;
   }
   return true;
 }
 
 // Compilers load a counter into a register, even for an atomic addition.
-bool IsIncrement(Slice) { return false; }
+bool IsMemoryIncrement(Slice) { return false; }
 
 // Here, libstdc++ asks the kernel anyway.
 std::span<const std::uint64_t> GetrandomStubCode() { return {}; }
@@ -70,7 +71,7 @@ Emulator::Kind Emulator::Execute(Slice code,
     r.regs[target] = std::uint64_t(value);
   }
   r.pc += sizeof instruction;
-  return is_clock ? Kind::kClock : Kind::kIdentification;
+  return is_clock ? Kind::kClock : Kind::kCpuIdentification;
 }
 
 }  // namespace wringer::sim::guest::cpu

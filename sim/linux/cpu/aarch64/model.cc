@@ -82,7 +82,7 @@ std::uint64_t AuxiliaryValue(const Elf64_auxv_t& entry) {
   }
 }
 
-std::string VisibleName() { return "Simulated arm64 CPU"; }
+std::string VisibleModelName() { return "Simulated arm64 CPU"; }
 
 std::vector<std::string> VisibleFeatures() {
   std::vector<std::string> names = SimulatedFlags();

@@ -147,7 +147,8 @@ bool SetHardwareBreakpoint(pid_t thread, std::uint64_t address) {
                              &first) != 0;
 }
 
-// Watchpoints serve only to find counters, and there are none: see IsIncrement.
+// Watchpoints serve only to find counters, and there are none: see
+// IsMemoryIncrement.
 bool SetWatchpoint(pid_t, std::uint64_t) { return false; }
 bool HitWatchpoint(pid_t) { return false; }
 

@@ -90,8 +90,8 @@ constexpr Feature kFeatures[] = {
 using Leaves = std::map<std::pair<std::uint32_t, std::uint32_t>, CpuidResult>;
 
 // A subleaf of kCacheLeaf, with 8 ways and lines of 64 bytes.
-constexpr CpuidResult CacheOf(std::uint32_t type, std::uint32_t level,
-                              std::uint32_t kib) {
+constexpr CpuidResult CacheSubleaf(std::uint32_t type, std::uint32_t level,
+                                   std::uint32_t kib) {
   return {type | level << 5 | 1 << 8, 7 << 22 | 63, kib * 2 - 1, 0};
 }
 
@@ -106,10 +106,10 @@ Leaves MakeLeaves() {
       // The caches as descriptors, from which glibc reads them with the fewest
       // traps, and as parameters.
       {{2, 0}, {0x2130'2c01, 0x47, 0, 0}},
-      {{kCacheLeaf, 0}, CacheOf(1, 1, 32)},
-      {{kCacheLeaf, 1}, CacheOf(2, 1, 32)},
-      {{kCacheLeaf, 2}, CacheOf(3, 2, 256)},
-      {{kCacheLeaf, 3}, CacheOf(3, 3, 8192)},
+      {{kCacheLeaf, 0}, CacheSubleaf(1, 1, 32)},
+      {{kCacheLeaf, 1}, CacheSubleaf(2, 1, 32)},
+      {{kCacheLeaf, 2}, CacheSubleaf(3, 2, 256)},
+      {{kCacheLeaf, 3}, CacheSubleaf(3, 3, 8192)},
       // One thread, in one core.
       {{kTopologyLeaf, 0}, {0, 1, 0x100, 0}},
       {{kTopologyLeaf, 1}, {0, 1, 0x201, 0}},
@@ -159,7 +159,7 @@ bool HostTrapsCpuid() {
 }
 
 // The value of the first such line in the host's /proc/cpuinfo.
-std::string HostInfo(Slice key) {
+std::string HostCpuInfoField(Slice key) {
   const std::string text = ReadText("/proc/cpuinfo");
   for (const Slice line : absl::StrSplit(text, '\n')) {
     if (!absl::StartsWith(line, key)) continue;
@@ -200,13 +200,13 @@ std::uint64_t AuxiliaryValue(const Elf64_auxv_t& entry) {
   }
 }
 
-std::string VisibleName() {
-  return HostTrapsCpuid() ? kBrand : HostInfo("model name");
+std::string VisibleModelName() {
+  return HostTrapsCpuid() ? kBrand : HostCpuInfoField("model name");
 }
 
 std::vector<std::string> VisibleFeatures() {
   std::vector<std::string> flags = SimulatedFlags();
-  if (!HostTrapsCpuid()) flags = absl::StrSplit(HostInfo("flags"), ' ');
+  if (!HostTrapsCpuid()) flags = absl::StrSplit(HostCpuInfoField("flags"), ' ');
   std::vector<std::string> features;
   for (const char* name :
        {"adx", "aes", "avx", "avx2", "avx512bw", "avx512f", "avx512vl", "bmi2",

@@ -14,12 +14,12 @@ std::optional<std::uint64_t> BreakpointOf(const siginfo_t& info,
 }
 
 // pushf and syscall would show the trap flag.
-bool CanStep(Slice code) {
+bool CanSingleStep(Slice code) {
   return !absl::StartsWith(code, "\x9c") && !absl::StartsWith(code, "\x0f\x05");
 }
 
 // `addq` and `incq`, with or without `lock`.
-bool IsIncrement(Slice code) {
+bool IsMemoryIncrement(Slice code) {
   absl::ConsumePrefix(&code, "\xf0");
   if (code.size() < 3 || (code[0] & 0xf8) != 0x48) return false;
   const bool adds = (code[2] & 0x38) == 0;  // the extension of the opcode
@@ -35,9 +35,8 @@ std::span<const std::uint64_t> GetrandomStubCode() {
   return kCode;
 }
 
-Emulator::Kind Emulator::Execute(Slice code,
-                                 absl::FunctionRef<Nanos()> read_clock,
-                                 Registers* registers) {
+InstructionEmulator::Kind InstructionEmulator::Execute(
+    Slice code, absl::FunctionRef<Nanos()> read_clock, Registers* registers) {
   constexpr std::uint64_t kCyclesPerNanosecond = 3;
   user_regs_struct& r = registers->raw_;
   if (absl::StartsWith(code, "\x0f\xa2")) {  // cpuid
@@ -48,7 +47,7 @@ Emulator::Kind Emulator::Execute(Slice code,
     r.rcx = result[kEcx];
     r.rdx = result[kEdx];
     r.rip += 2;
-    return Kind::kIdentification;
+    return Kind::kCpuIdentification;
   }
   const bool is_rdtscp = absl::StartsWith(code, "\x0f\x01\xf9");
   const bool is_rdtsc = absl::StartsWith(code, "\x0f\x31");
@@ -59,7 +58,7 @@ Emulator::Kind Emulator::Execute(Slice code,
   r.rdx = cycles >> 32;
   if (is_rdtscp) r.rcx = 0;  // the number of the core
   r.rip += is_rdtscp ? 3 : 2;
-  return Kind::kClock;
+  return Kind::kClockRead;
 }
 
 }  // namespace wringer::sim::guest::cpu

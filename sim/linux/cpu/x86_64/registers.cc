@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kResultOffset = offsetof(user_regs_struct, rax);
 
 template <typename Data>
-bool Request(int request, pid_t thread, std::size_t address, Data data) {
+bool PtraceRequest(int request, pid_t thread, std::size_t address, Data data) {
   return ::syscall(SYS_ptrace, request, thread, address, data) == 0;
 }
 
@@ -24,17 +24,18 @@ std::size_t DebugRegisterOffset(std::size_t number) {
 }
 
 bool SetDebugRegister(pid_t thread, std::size_t number, std::uint64_t value) {
-  return Request(PTRACE_POKEUSER, thread, DebugRegisterOffset(number), value);
+  return PtraceRequest(PTRACE_POKEUSER, thread, DebugRegisterOffset(number),
+                       value);
 }
 
 }  // namespace
 
 void Registers::Load(pid_t thread) {
-  Request(PTRACE_GETREGS, thread, 0, &raw_);
+  PtraceRequest(PTRACE_GETREGS, thread, 0, &raw_);
 }
 
 void Registers::Store(pid_t thread) const {
-  Request(PTRACE_SETREGS, thread, 0, &raw_);
+  PtraceRequest(PTRACE_SETREGS, thread, 0, &raw_);
 }
 
 std::uint64_t Registers::pc() const { return raw_.rip; }
@@ -46,7 +47,7 @@ bool Registers::Is64Bit() const {
   return raw_.cs == kCodeSegmentOf64Bits;
 }
 
-long Registers::call() const { return long(raw_.orig_rax); }
+long Registers::syscall_number() const { return long(raw_.orig_rax); }
 void Registers::SetSyscall(long number) {
   raw_.orig_rax = std::uint64_t(number);
 }
@@ -115,18 +116,18 @@ std::optional<Registers> Registers::FromSignalFrame(std::uint64_t,
 }
 
 void ReadResult(pid_t thread, std::int64_t* result) {
-  Request(PTRACE_PEEKUSER, thread, kResultOffset, result);
+  PtraceRequest(PTRACE_PEEKUSER, thread, kResultOffset, result);
 }
 
 void WriteResult(pid_t thread, std::int64_t result) {
-  Request(PTRACE_POKEUSER, thread, kResultOffset, result);
+  PtraceRequest(PTRACE_POKEUSER, thread, kResultOffset, result);
 }
 
 std::string VectorRegisters(pid_t thread) {
   std::string area(16 << 10, '\0');  // the layout of XSAVE
   iovec buffer{area.data(), area.size()};
-  if (!Request(PTRACE_GETREGSET, thread, NT_X86_XSTATE, &buffer)) {
-    Request(PTRACE_GETREGSET, thread, NT_PRFPREG, &buffer);
+  if (!PtraceRequest(PTRACE_GETREGSET, thread, NT_X86_XSTATE, &buffer)) {
+    PtraceRequest(PTRACE_GETREGSET, thread, NT_PRFPREG, &buffer);
   }
   // Context switches change the address of the last x87 instruction, and the
   // header that says which parts are in use.
@@ -151,7 +152,7 @@ bool SetWatchpoint(pid_t thread, std::uint64_t address) {
 
 bool HitWatchpoint(pid_t thread) {
   std::uint64_t status = 0;
-  Request(PTRACE_PEEKUSER, thread, DebugRegisterOffset(6), &status);
+  PtraceRequest(PTRACE_PEEKUSER, thread, DebugRegisterOffset(6), &status);
   return (status & 0b10) != 0;
 }
 

@@ -22,7 +22,7 @@ using deploy::PublicAddressOf;
 
 // Tombstones (kept for gc_grace) should last at least this long. A node that is
 // down for longer than gc_grace can bring deleted keys back.
-constexpr Nanos kShortOutage = 3600 * kSecond;
+constexpr Nanos kMinTombstoneLifetime = 3600 * kSecond;
 
 void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const DeploymentSpec& d = *Kv(s).deployment;
@@ -56,7 +56,7 @@ void CheckAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 // Reports public addresses without a password or certificates. Real nodes would
 // refuse to start.
-void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
+void CheckPublicAddresses(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const DeploymentSpec& d = *Kv(s).deployment;
   const auto is_public = [&s, &d](Slice address) {
     return !AddressOfNode(address, s.cluster.nodes).empty() &&
@@ -89,7 +89,7 @@ void CheckPublic(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 // Real nodes do not know which keys the workload uses, so the file must give
 // the first key of each group's range (deployment.split_at).
-void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
+void CheckSplitKeys(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const std::vector<std::string> keys =
       absl::StrSplit(Kv(s).deployment->split_at, ' ', absl::SkipEmpty());
   if (keys.size() + 1 != Kv(s.cluster).groups) {
@@ -111,7 +111,8 @@ void CheckSplit(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // Warns about settings that only the simulator uses.
-void CheckIgnored(const Scenario& s, DiagnosticsByPath* diagnostics) {
+void WarnOfSimulatorOnlySettings(const Scenario& s,
+                                 DiagnosticsByPath* diagnostics) {
   const auto warn = [&](bool used, Slice path, const char* help) {
     if (!used) return;
     diagnostics->Warning(path, absl::StrCat("real nodes ignore ", path), help);
@@ -144,8 +145,9 @@ void CheckOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const QuorumOptions& quorum = Kv(s).replication.quorum;
   const Nanos grace = quorum.gc_grace;
   const bool collects = !DesignOf(s).facts().has_log &&
-                        quorum.versions == VersionScheme::kLww && grace > 0;
-  if (collects && grace < kShortOutage) {
+                        quorum.versions == VersionScheme::kLastWriterWins &&
+                        grace > 0;
+  if (collects && grace < kMinTombstoneLifetime) {
     diagnostics->Warning(
         "replication.quorum.gc_grace",
         absl::StrCat("a real node that is down for more than ",
@@ -181,7 +183,7 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
         "set model = \"raft\" or \"quorum\", or remove [deployment]");
     return;
   }
-  CheckSplit(s, diagnostics);
+  CheckSplitKeys(s, diagnostics);
   for (const std::string& host : HostsOf(*Kv(s).deployment)) {
     const std::size_t colon = std::min(host.find(':'), host.size());
     const auto port = host.begin() + std::ptrdiff_t(colon);
@@ -208,9 +210,9 @@ void CheckDeployment(const Scenario& s, DiagnosticsByPath* diagnostics) {
                        "list one host per node; a host may be repeated");
   }
   CheckAddresses(s, diagnostics);
-  CheckPublic(s, diagnostics);
+  CheckPublicAddresses(s, diagnostics);
   CheckOptions(s, diagnostics);
-  CheckIgnored(s, diagnostics);
+  WarnOfSimulatorOnlySettings(s, diagnostics);
 }
 
 }  // namespace wringer::sim

@@ -68,7 +68,7 @@ void CheckConfigGroup(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // Whether an axis of the file's [matrix] changes the key.
-bool Varies(const Scenario& s, Slice key) {
+bool IsMatrixAxis(const Scenario& s, Slice key) {
   if (!s.matrix) return false;
   const auto& axes = s.matrix->axes;
   return absl::c_any_of(axes,
@@ -91,10 +91,10 @@ void WarnOfUnselectedOptions(const Scenario& s, Slice key, Slice chosen,
     const std::string path = absl::StrCat(table, ".", part);
     if (!diagnostics->IsWritten(path)) continue;
     const bool exchanged =
-        diagnostics->IsSetting(key) && !diagnostics->IsSetting(path);
+        diagnostics->IsFromSetFlag(key) && !diagnostics->IsFromSetFlag(path);
     if (part != chosen && !exchanged) idle.push_back(path);
   }
-  if (idle.size() + 1 >= parts.size() || Varies(s, key)) return;
+  if (idle.size() + 1 >= parts.size() || IsMatrixAxis(s, key)) return;
   // All engines use checkpoint_every, the only key of storage.memory.
   std::erase(idle, "storage.memory");
   // A replicated config service is a Raft group, so it uses replication.raft
@@ -111,7 +111,7 @@ void WarnOfUnselectedOptions(const Scenario& s, Slice key, Slice chosen,
   }
 }
 
-std::vector<std::string> TablesOf(const Table& table) {
+std::vector<std::string> SubtableNames(const Table& table) {
   std::vector<std::string> names;
   for (const Field& field : table.fields) {
     if (field.form == Field::Form::kTable) names.emplace_back(field.key);
@@ -119,15 +119,15 @@ std::vector<std::string> TablesOf(const Table& table) {
   return names;
 }
 
-void CheckParts(const Scenario& s, DiagnosticsByPath* diagnostics) {
-  std::vector<std::string> models = TablesOf(ReplicationTable());
+void CheckUnselectedOptions(const Scenario& s, DiagnosticsByPath* diagnostics) {
+  std::vector<std::string> models = SubtableNames(ReplicationOptionTable());
   std::erase_if(models, [](const std::string& name) {
     return !FindName<ReplicationModel>(name);
   });
   WarnOfUnselectedOptions(s, "replication.model",
                           NameOf(Kv(s).replication.model), models, diagnostics);
   WarnOfUnselectedOptions(s, "storage.engine", Kv(s).storage.engine,
-                          TablesOf(StorageTable()), diagnostics);
+                          SubtableNames(StorageOptionTable()), diagnostics);
 }
 
 void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
@@ -194,10 +194,10 @@ void CheckGroups(const Scenario& s, DiagnosticsByPath* diagnostics) {
 
 void CheckDesign(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const Design& design = DesignOf(s);
-  if (s.run.core != CoreRule::kAll) {
+  if (s.run.core != HealedCore::kAll) {
     diagnostics->ErrorUnlessOk("run.core", design.NeedsEveryNode(s));
   }
-  CheckParts(s, diagnostics);
+  CheckUnselectedOptions(s, diagnostics);
   CheckGroups(s, diagnostics);
   CheckWal(s, diagnostics);
   CheckStorage(s, diagnostics);

@@ -33,7 +33,8 @@ void CheckLostWrite(const Scenario& s, const FaultSpec& fault,
 // A node that is granted an epoch must be in the in-sync set of this epoch.
 void CheckGrantedSet(const FaultSpec& fault, const std::string& path,
                      DiagnosticsByPath* diagnostics) {
-  if (fault.config != ConfigAction::kGrant || fault.in_sync.empty()) return;
+  if (fault.config_action != ConfigAction::kGrant || fault.in_sync.empty())
+    return;
   for (const Target& target : fault.nodes) {
     if (target.kind != Target::Kind::kNode) continue;
     if (absl::c_linear_search(fault.in_sync, target.node)) {
@@ -75,7 +76,7 @@ void CheckGroup(const Scenario& s, const FaultSpec& fault,
                 const std::string& path, DiagnosticsByPath* diagnostics) {
   const bool several = Kv(s.cluster).groups > 1;
   if (fault.kind == FaultKind::kMembership &&
-      fault.membership == MembershipAction::kSetVoters && several &&
+      fault.membership_action == MembershipAction::kSetVoters && several &&
       fault.group == 0) {
     diagnostics->Error(
         path + ".action",
@@ -119,7 +120,7 @@ void RejectGuestOnlyFaults(const FaultSpec& fault, const std::string& path,
   }
   if (fault.kind == FaultKind::kStall) {
     if (!HoldsThread(trigger) ||
-        fault.nodes != std::vector{Target::Of(Role::kSame)}) {
+        fault.nodes != std::vector{Target::Of(Role::kTriggerNode)}) {
       diagnostics->Error(
           path, "a stall can block only the fiber that fires its trigger",
           "use when = { call = \"fsync\" }, node = \"same\"");

@@ -27,7 +27,7 @@ Slice NameOfLevel(Write level) {
 // provide them.
 void CheckWriteCopies(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const bool owned = !DesignOf(s).facts().has_log;
-  const std::uint32_t most = DesignOf(s).CopiesOfAKey(s);
+  const std::uint32_t most = DesignOf(s).ReplicationFactor(s);
   const std::uint32_t copies = s.workload.levels.write.copies;
   if (copies <= most) return;
   diagnostics->Error(
@@ -142,7 +142,7 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
                          absl::StrCat("keys are 0 to ", w.keys.count - 1,
                                       "; raise workload.keys.count"));
     }
-    if (op.kind == ScriptKind::kCas && !DesignOf(s).facts().compare_and_set) {
+    if (op.kind == ScriptKind::kCas && !DesignOf(s).facts().supports_cas) {
       diagnostics->Error(
           path + ".do",
           absl::StrCat("the ", NameOf(Kv(s).replication.model),
@@ -164,7 +164,7 @@ void CheckScript(const Scenario& s, DiagnosticsByPath* diagnostics) {
 }
 
 // Finds parts of the load that would never happen.
-void CheckTimes(const Scenario& s, DiagnosticsByPath* diagnostics) {
+void CheckLoadTiming(const Scenario& s, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& w = s.workload;
   const auto too_late = [&](Nanos at, const std::string& path) {
     if (at <= s.run.length || diagnostics->IsWritten("capsule")) return false;
@@ -235,7 +235,7 @@ void CheckMix(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.mix", "this mix generates no operations",
                        "set at least one weight above 0");
   }
-  if (!DesignOf(s).facts().compare_and_set && mix.cas > 0) {
+  if (!DesignOf(s).facts().supports_cas && mix.cas > 0) {
     diagnostics->Error("workload.mix.cas",
                        absl::StrCat("the ", NameOf(Kv(s).replication.model),
                                     " model does not support compare-and-set, "
@@ -304,7 +304,7 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
   const bool changes = !w.changes.empty() || w.day.length > 0;
   if (changes && w.pace.kind == PaceSpec::Kind::kClosed &&
-      w.pace.think.high == 0) {
+      w.pace.think_time.high == 0) {
     diagnostics->Error(
         w.changes.empty() ? "workload.day" : "workload.changes",
         "the load cannot vary with closed-loop clients that have no think time",
@@ -316,7 +316,7 @@ void CheckWorkload(const Scenario& s, DiagnosticsByPath* diagnostics) {
     diagnostics->Error("workload.day.length", "the day length is too short",
                        "set \"24ms\" or more, or \"0s\" for no daily curve");
   }
-  CheckTimes(s, diagnostics);
+  CheckLoadTiming(s, diagnostics);
   CheckResp(s, diagnostics);
   CheckScript(s, diagnostics);
   CheckWriteLevel(s, diagnostics);

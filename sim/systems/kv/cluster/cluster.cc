@@ -28,7 +28,7 @@ void MarkRestored(DurableImage* image) {
   for (const std::string& path : image->Files()) {
     if (!absl::EndsWith(path, kMetaCellPath)) continue;
     const std::string folder = path.substr(0, path.rfind('/') + 1);
-    image->AddFile(folder + log_store::kRestoredName,
+    image->AddFile(folder + log_store::kRestoredMarkerFile,
                    image->AddContents(PageTable()));
   }
 }
@@ -95,14 +95,15 @@ Cluster::Cluster(const Scenario& scenario, const ClusterOptions& options,
       history_(history),
       network_(world, NetworkOptionsOf(scenario, ExtraClients(scenario))),
       groups_(GroupsOf(scenario)),
-      all_groups_(groups_),
-      initial_shards_(options.shards ? *options.shards : TableOf(scenario)),
+      initial_members_(groups_),
+      initial_shards_(options.shards ? *options.shards
+                                     : InitialShardTable(scenario)),
       directory_(world, initial_shards_),
       replicas_(ReplicasOf(scenario)),
       config_nodes_(ConfigNodesOf(scenario)),
-      source_(scenario.workload, world->seed(),
-              2 * scenario.run.length + kLongestLivenessPhase,
-              Kv(scenario.cluster).placement),
+      op_source_(scenario.workload, world->seed(),
+                 2 * scenario.run.length + kLongestLivenessPhase,
+                 Kv(scenario.cluster).placement),
       recorder_(world, history, this,
                 DesignOf(scenario).facts().has_log
                     ? 0
@@ -120,10 +121,10 @@ absl::Status Cluster::Build() {
   }
   SetLinks(scenario_, this);
   if (!capabilities_.has_log) {
-    stores_ = std::make_unique<StoreMirror>(OwnersOf(scenario_));
+    store_mirror_ = std::make_unique<StoreMirror>(OwnersOf(scenario_));
   }
-  if (sharded()) all_groups_.push_back(DirectoryOf(scenario_));
-  possible_members_ = all_groups_;
+  if (sharded()) initial_members_.push_back(DirectoryGroupOf(scenario_));
+  possible_members_ = initial_members_;
   if (replaces_dead_members()) {
     for (client::GroupNodes& group : possible_members_) group.nodes = replicas_;
   }
@@ -152,7 +153,8 @@ absl::Status Cluster::BuildConfig(NodeId id) {
       ConfigServiceOptionsOf(scenario_),
       NodeOptionsOf(scenario_, id, false, 0).cluster);
   config_host_->set_on_view([this, id](const replication::ClusterView& view) {
-    config_monitor_->OnView({.node = id, .incarnation = {}, .view = &view});
+    config_monitor_->OnViewInstalled(
+        {.node = id, .incarnation = {}, .view = &view});
   });
   network_.SetTrace(id, trace_->ForNode(id));
   return absl::OkStatus();
@@ -160,22 +162,22 @@ absl::Status Cluster::BuildConfig(NodeId id) {
 
 void Cluster::WatchGroups() {
   const auto record_roles = [this](GroupMonitor* watch) {
-    roles_.push_back(
+    role_recorders_.push_back(
         std::make_unique<RoleRecorder>(watch->group(), world_, history_));
-    watch->AddObserver(roles_.back().get());
+    watch->AddObserver(role_recorders_.back().get());
   };
   GroupListener* const listener = this;
   GroupMonitorOptions options{
       .group = {},
       .has_log = capabilities_.has_log,
-      .watches_store = stores_ != nullptr || sharded(),
-      .stores = stores_.get(),
+      .watches_store = store_mirror_ != nullptr || sharded(),
+      .store_mirror = store_mirror_.get(),
       .write_copies = DesignOf(scenario_).CopiesWhenAcknowledged(scenario_)};
-  for (const client::GroupNodes& group : all_groups_) {
+  for (const client::GroupNodes& group : initial_members_) {
     options.group = group.group;
     monitors_.push_back(std::make_unique<GroupMonitor>(options, listener));
   }
-  if (stores_ != nullptr) AddObserver(stores_.get());
+  if (store_mirror_ != nullptr) AddObserver(store_mirror_.get());
   if (sharded()) {
     AddObserver(&directory_, kClusterGroup);
     for (const auto& watch : monitors_) record_roles(watch.get());
@@ -187,14 +189,14 @@ void Cluster::WatchGroups() {
 }
 
 void Cluster::WatchPurges() {
-  purges_ =
+  purge_ledger_ =
       std::make_unique<PurgeLedger>(initial_shards_.placement(), Witness());
   for (const client::GroupNodes& group : groups_) {
-    AddObserver(purges_->ObserverOf(group.group), group.group);
+    AddObserver(purge_ledger_->ObserverOf(group.group), group.group);
   }
   recorder_.set_purged_version(
       [this](GroupId group, LogPosition at, Slice key) {
-        return purges_->LastPurged(group, at, key);
+        return purge_ledger_->LastPurged(group, at, key);
       });
 }
 
@@ -229,22 +231,23 @@ node::NodeOptions Cluster::OptionsOf(NodeId id) const {
     options.replicas = {NodeOptionsOf(scenario_, id, true, seed)};
     return options;
   }
-  if (sharded()) options.transactions = ResolverOptions();
-  for (const client::GroupNodes& group : all_groups_) {
+  if (sharded()) options.txn_resolver = MakeTxnResolverOptions();
+  for (const client::GroupNodes& group : initial_members_) {
     const bool member = absl::c_linear_search(group.nodes, id);
     if (!member && !replaces_dead_members()) continue;
-    auto& replicas = member ? options.replicas : options.spares;
+    auto& replicas = member ? options.replicas : options.joinable_replicas;
     replicas.push_back(NodeOptionsOf(scenario_, id, member, seed, group));
     if (group.group == kClusterGroup) {
-      options.shards = ManagerOptions();
+      options.shard_manager = MakeShardManagerOptions();
     } else if (sharded()) {
-      replicas.back().initial_ranges = KeysOf(initial_shards_, group.group);
+      replicas.back().initial_ranges =
+          KeyRangesOf(initial_shards_, group.group);
     }
   }
   return options;
 }
 
-node::TxnResolverOptions Cluster::ResolverOptions() const {
+node::TxnResolverOptions Cluster::MakeTxnResolverOptions() const {
   node::TxnResolverOptions options{.client = RetryingClientOptions(),
                                    .first_op = {}};
   options.client.client.lane = 1;  // the shard manager uses lane 0
@@ -254,11 +257,11 @@ node::TxnResolverOptions Cluster::ResolverOptions() const {
   for (client::GroupNodes& group : options.client.groups) {
     group.nodes = replicas_;
   }
-  options.client.directory = replicas_;
+  options.client.directory_nodes = replicas_;
   return options;
 }
 
-node::ShardManagerOptions Cluster::ManagerOptions() const {
+node::ShardManagerOptions Cluster::MakeShardManagerOptions() const {
   node::ShardManagerOptions options;
   options.client = RetryingClientOptions();
   options.balancer = Kv(scenario_.cluster).balancer;
@@ -276,16 +279,16 @@ node::ShardManagerOptions Cluster::ManagerOptions() const {
 
 const std::vector<NodeId>& Cluster::InitialMembers(GroupId id) const {
   const auto group = absl::c_find_if(
-      all_groups_, [id](const auto& one) { return one.group == id; });
+      initial_members_, [id](const auto& one) { return one.group == id; });
   return group->nodes;
 }
 
 std::vector<TimestampedMembers> Cluster::MembersOverTime() const {
   std::vector<TimestampedMembers> all;
-  for (const client::GroupNodes& group : all_groups_) {
+  for (const client::GroupNodes& group : initial_members_) {
     all.push_back({0, group.group, group.nodes});
   }
-  const std::vector<TimestampedMembers> later = directory_.Members();
+  const std::vector<TimestampedMembers> later = directory_.MembershipHistory();
   all.insert(all.end(), later.begin(), later.end());
   return all;
 }
@@ -300,17 +303,18 @@ bool Cluster::HostsReplica(NodeId node, GroupId group) const {
 absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
   WR_ASSIGN_OR_RETURN(const DiskOptions disk,
                       DiskOptionsOf(scenario_, id, world_->seed()));
-  SimNodeParts parts{.world = world_,
-                     .network = &network_,
-                     .trace = trace_->ForNode(id),
-                     .observer_of = [this](GroupId g) { return &MonitorOf(g); },
-                     .on_disk_event = {}};
-  if (options_.watch_files) {
+  SimNodeDependencies parts{
+      .world = world_,
+      .network = &network_,
+      .trace = trace_->ForNode(id),
+      .observer_of = [this](GroupId g) { return &MonitorOf(g); },
+      .on_disk_event = {}};
+  if (options_.report_disk_events) {
     parts.on_disk_event = [this](FaultEvent event, NodeId node) {
       if (driver_ != nullptr) driver_->OnEvent(event, node);
     };
   }
-  if (options_.watch_calls && IsReplica(id)) {
+  if (options_.intercept_disk_calls && IsReplica(id)) {
     parts.before_disk_call = [this](NodeRuntime* runtime, Slice call,
                                     Slice path) {
       BeforeDiskCall(runtime, call, path);
@@ -385,15 +389,16 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
   options.number = number;
   options.client = ClientOptionsOf(scenario_, capabilities_);
   if (TopologyOf(scenario_) != nullptr) {
-    options.client.home = NodeInClientRegion(number, scenario_.cluster.nodes);
+    options.client.home_node =
+        NodeInClientRegion(number, scenario_.cluster.nodes);
   }
-  options.client.links_duplicate = options_.links_duplicate;
+  options.client.network_may_duplicate = options_.links_may_duplicate;
   options.write_level = WriteLevelOf(scenario_, capabilities_);
   options.read_level = ReadLevelOf(scenario_);
   options.isolation = spec.levels.isolation;
   options.through = spec.through;
-  options.merges =
-      Kv(scenario_).replication.quorum.versions == VersionScheme::kMerge;
+  options.cluster_merges =
+      Kv(scenario_).replication.quorum.versions == VersionScheme::kMergeCrdts;
   options.open_loop = spec.pace.kind == PaceSpec::Kind::kOpen;
   options.load_length = scenario_.run.length;
   options.log_hides_expired = !Kv(scenario_.cluster).upgrade;
@@ -401,7 +406,7 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
   if (number == 1) options.index_at = spec.index_at;
   if (sharded()) {
     options.groups = groups_;
-    options.directory = all_groups_.back().nodes;
+    options.directory = initial_members_.back().nodes;
     options.initial_shards = initial_shards_;
     options.refresh_interval = MemberRefreshInterval(scenario_);
   }
@@ -418,22 +423,22 @@ SimClientOptions Cluster::ClientOptions(std::uint32_t number) const {
 void Cluster::BuildClients() {
   for (std::uint32_t i = 1; i <= scenario_.workload.clients; ++i) {
     const NodeId id(kClientNodeBase + i);
-    clients_.push_back(
-        std::make_unique<ClientHost>(world_, &network_, trace_->ForNode(id),
-                                     ClientOptions(i), &source_, &recorder_));
+    clients_.push_back(std::make_unique<ClientHost>(
+        world_, &network_, trace_->ForNode(id), ClientOptions(i), &op_source_,
+        &recorder_));
     network_.SetTrace(id, trace_->ForNode(id));
   }
 }
 
 client::ShardedOptions Cluster::RetryingClientOptions() const {
   client::ClientOptions client = ClientOptionsOf(scenario_, capabilities_);
-  client.links_duplicate = options_.links_duplicate;
+  client.network_may_duplicate = options_.links_may_duplicate;
   client.max_attempts = std::max(client.max_attempts, kMaxClientAttempts);
   client.deadline = (client.attempt_timeout + client.backoff_max) *
                     static_cast<Nanos>(client.max_attempts);
   return {.client = client,
           .groups = groups_,
-          .directory = all_groups_.back().nodes,
+          .directory_nodes = initial_members_.back().nodes,
           .initial_shards = initial_shards_,
           .next_op = nullptr,
           .refresh_interval = MemberRefreshInterval(scenario_)};
@@ -445,7 +450,7 @@ void Cluster::BuildShardOperator() {
   const NodeId id(kClientNodeBase + number);
   client::ClientOptions patient = RetryingClientOptions().client;
   patient.group = kClusterGroup;
-  patient.nodes = all_groups_.back().nodes;
+  patient.nodes = initial_members_.back().nodes;
   operator_ = std::make_unique<ShardOperator>(
       world_, &network_, trace_->ForNode(id), id, patient, initial_shards_,
       MemberRefreshInterval(scenario_));
@@ -463,7 +468,7 @@ bool Cluster::ShardsAreIdle() const {
           !Kv(scenario_.cluster).balancer.on);
 }
 
-SimClientOptions Cluster::ScriptOptions() const {
+SimClientOptions Cluster::ScriptClientOptions() const {
   SimClientOptions options = ClientOptions(scenario_.workload.clients + 1);
   // Use the directory's current members, because the initial ones may have been
   // replaced.
@@ -477,7 +482,7 @@ SimClientOptions Cluster::ScriptOptions() const {
   if (capabilities_.has_leader) {
     options.client.read_routing = client::ReadRouting::kLeader;
   }
-  options.read_level = capabilities_.default_read;
+  options.read_level = capabilities_.default_read_level;
   return options;
 }
 
@@ -486,16 +491,16 @@ SimClient& Cluster::ReplaceScriptClient(SimClientOptions options,
   script_client_.reset();
   // Use a new incarnation, so that the new client does not accept late answers
   // that were meant for the client that it replaces.
-  options.client.incarnation = Incarnation(++script_clients_);
+  options.client.incarnation = Incarnation(++script_clients_created_);
   script_client_ = std::make_unique<ClientHost>(
       world_, &network_,
       trace_->ForNode(NodeId(kClientNodeBase + options.number)), options,
-      &source_, recorder);
+      &op_source_, recorder);
   return script_client_->client();
 }
 
 SimClient& Cluster::NewScriptClient() {
-  SimClientOptions options = ScriptOptions();
+  SimClientOptions options = ScriptClientOptions();
   // The outcome should depend on the state of the cluster, not on the timeouts
   // that the scenario sets for its own clients.
   client::ClientOptions& client = options.client;
@@ -508,12 +513,12 @@ SimClient& Cluster::NewScriptClient() {
 
 SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
                                    Recorder* recorder) {
-  SimClientOptions options = ScriptOptions();
+  SimClientOptions options = ScriptClientOptions();
   if (!strong) options.read_level = ReadLevelOf(scenario_);
   // Each probe is a new client, and has no time to learn of earlier moves.
-  if (sharded()) options.initial_shards = table();
+  if (sharded()) options.initial_shards = shard_table();
   client::ClientOptions& client = options.client;
-  client.home = replicas_[attempt % replicas_.size()];
+  client.home_node = replicas_[attempt % replicas_.size()];
   // Every probe guesses the leader at the same place of its list. Without the
   // rotation, all probes could open their sessions at a former leader.
   const auto rotate = [attempt](std::vector<NodeId>& nodes) {
@@ -524,10 +529,10 @@ SimClient& Cluster::NewProbeClient(std::uint32_t attempt, bool strong,
   for (client::GroupNodes& group : options.groups) rotate(group.nodes);
   client.session_on_demand = sharded();
   client.max_attempts = kMaxClientAttempts;
-  client.attempt_timeout = kProbeAttempt;
+  client.attempt_timeout = kProbeAttemptTimeout;
   // Allow enough time to look for the leader on every replica.
   const std::size_t tries = capabilities_.has_leader ? replicas_.size() + 1 : 1;
-  client.deadline = kProbeAttempt * static_cast<Nanos>(tries);
+  client.deadline = kProbeAttemptTimeout * static_cast<Nanos>(tries);
   return ReplaceScriptClient(options, recorder);
 }
 
@@ -546,7 +551,7 @@ void Cluster::StopClients() {
 }
 
 void Cluster::BeginFairLoad(std::uint32_t calls_per_second) {
-  source().BeginFairLoad(calls_per_second);
+  op_source().BeginFairLoad(calls_per_second);
   for (auto& host : clients_) host->client().BeginFairLoad();
 }
 
@@ -574,7 +579,7 @@ bool Cluster::AllServing() const {
 }
 
 const std::vector<NodeId>& Cluster::NodesHostingKey(Slice key) const {
-  const GroupId owner = table().FindUserKey(key).group;
+  const GroupId owner = shard_table().FindUserKey(key).group;
   return possible_members_[owner.value() - kFirstDataGroup.value()].nodes;
 }
 
@@ -586,13 +591,14 @@ bool Cluster::Ready() const {
 }
 
 bool Cluster::Converged() const {
-  if (stores_ != nullptr) {
-    return AllServing() && stores_->Agree() && stores_->HintsDelivered();
+  if (store_mirror_ != nullptr) {
+    return AllServing() && store_mirror_->OwnersAgree() &&
+           store_mirror_->HintsDelivered();
   }
   return absl::c_all_of(possible_members_, [this](const auto& group) {
     std::vector<const SimNode*> nodes;
     for (const NodeId id : group.nodes) nodes.push_back(FindNode(id));
-    return Agree(nodes, group.group);
+    return ReplicasAgree(nodes, group.group);
   });
 }
 
@@ -600,20 +606,20 @@ NodeId Cluster::Witness() const {
   return DesignOf(scenario_).WitnessOf(scenario_);
 }
 
-bool Cluster::Agree(const std::vector<const SimNode*>& nodes,
-                    GroupId group) const {
+bool Cluster::ReplicasAgree(const std::vector<const SimNode*>& nodes,
+                            GroupId group) const {
   const NodeId witness = Witness();
   const SimNode* first = nullptr;
   for (const SimNode* node : nodes) {
     if (!node->Serves(group)) return false;
-    const replica::ReplicaView b = node->Find(group)->Inspect();
+    const replica::ReplicaView b = node->FindReplica(group)->Inspect();
     // A log entry that is not executed yet may still change the data.
     if (b.applied.index != b.log_last.index) return false;
     if (first == nullptr) {
       first = node;
       continue;
     }
-    const replica::ReplicaView a = first->Find(group)->Inspect();
+    const replica::ReplicaView a = first->FindReplica(group)->Inspect();
     const bool same_data = a.state_digest == b.state_digest || b.id == witness;
     if (!same_data || a.applied.index != b.applied.index) return false;
   }
@@ -625,7 +631,7 @@ const replication::ClusterView* Cluster::ConfigView() const {
   const replication::ClusterView* newest = nullptr;
   for (const auto& node : config_members_) {
     if (!node->up()) continue;
-    const replication::ClusterView* view = node->process().config_view();
+    const replication::ClusterView* view = node->first_replica().config_view();
     if (view == nullptr) continue;
     if (newest == nullptr || view->epoch > newest->epoch) newest = view;
   }
@@ -658,8 +664,8 @@ void Cluster::RecordNodeEvent(NodeId node, reports::NodeEventKind kind,
 void Cluster::OnServing(GroupId group, NodeId node) {
   // A node counts as up when the replica of its first group serves. Only a
   // restart can trigger a fault; the first boot of a node cannot.
-  if (FindProcess(node)->process().group() != group) return;
-  const bool again = ever_down_.contains(node);
+  if (FindProcess(node)->first_replica().group() != group) return;
+  const bool again = nodes_ever_down_.contains(node);
   if (again && driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeUp, node);
 }
 
@@ -700,7 +706,7 @@ void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
     halts_.push_back({.node = halted.node,
                       .at = world_->scenario_now(),
                       .message = std::string(why),
-                      .diverged = halted.diverged,
+                      .data_diverged = halted.diverged,
                       .disk_was_full = disk.no_space_errors > 0});
   }
   supervisor_.OnHalted(halted.node);
@@ -709,7 +715,7 @@ void Cluster::OnHalted(const replica::ReplicaHalted& halted) {
 // The group's oracles see a deleted replica as a disk wipe and a new boot.
 void Cluster::OnDeleted(const replica::ReplicaDeleted& deleted) {
   SimNode* const process = FindNode(deleted.node);
-  process->NoteLeft(deleted.group);
+  process->NoteLeftGroup(deleted.group);
   const Incarnation incarnation = process->runtime().incarnation();
   GroupMonitor& watch = MonitorOf(deleted.group);
   watch.OnDeath({.node = deleted.node,
@@ -728,11 +734,12 @@ void Cluster::OnWriteAcked(NodeId by) {
 void Cluster::OnSucceeded(const client::Completion& completion) {
   if (!sharded()) return;
   const client::Operation& operation = completion.operation;
-  const std::string key = shard::RoutingKey(table().placement(), operation.key);
+  const std::string key =
+      shard::RoutingKey(shard_table().placement(), operation.key);
   const KeysServed served{.node = completion.node,
                           .group = completion.group,
                           .keys = {key, key + '\0'},
-                          .routed = operation.epoch,
+                          .routing_epoch = operation.epoch,
                           .at = PositionOf(completion.reply).index};
   NotifyKeysServed(served);
 }
@@ -744,8 +751,8 @@ void Cluster::OnScanned(OpId query, const query::QueryResult& answer) {
       const KeysServed served{.node = group.node,
                               .group = group.group,
                               .keys = shard.keys,
-                              .routed = answer.epoch,
-                              .at = group.at.index,
+                              .routing_epoch = answer.epoch,
+                              .at = group.read_position.index,
                               .query = query};
       NotifyKeysServed(served);
     }

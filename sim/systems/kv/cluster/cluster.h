@@ -45,21 +45,21 @@ namespace wringer::sim {
 
 struct ClusterOptions {
   // Report disk writes and syncs to the fault driver.
-  bool watch_files = false;
+  bool report_disk_events = false;
   // Offer the disk calls of replicas to the fault driver, which may hold them.
-  bool watch_calls = false;
-  // See RunOptions::on_site. Needs `watch_calls`.
+  bool intercept_disk_calls = false;
+  // See RunOptions::on_site. Needs `intercept_disk_calls`.
   std::function<void(NodeId node, Slice call, Slice file,
                      std::optional<Nanos> at)>
       on_site{};
   // Tell clients that a message may arrive twice.
-  bool links_duplicate = false;
+  bool links_may_duplicate = false;
   // The initial shard table; unset: that of the scenario.
   std::optional<shard::Table> shards{};
 };
 
 // How long a probe client (see NewProbeClient) waits for one replica.
-inline constexpr Nanos kProbeAttempt = 1 * kSecond;
+inline constexpr Nanos kProbeAttemptTimeout = 1 * kSecond;
 
 class Cluster final : public FaultTarget,
                       private GroupListener,
@@ -117,27 +117,27 @@ class Cluster final : public FaultTarget,
   // `strong`, and otherwise at that of the workload.
   SimClient& NewProbeClient(std::uint32_t attempt, bool strong,
                             Recorder* recorder);
-  OpSource& source() { return source_; }
+  OpSource& op_source() { return op_source_; }
   const Recorder& recorder() const { return recorder_; }
   // Null unless tombstones are purged under load.
-  const PurgeLedger* purges() const { return purges_.get(); }
+  const PurgeLedger* purge_ledger() const { return purge_ledger_.get(); }
 
   // ---- state ----
   bool AllServing() const;
   // True if every replica serves and, in a model with leaders, each group has
   // had a leader (see GroupMonitor::leader).
   bool Ready() const;
-  // True if Agree() holds for each group. In leaderless models: if every
-  // replica serves, all owners of a key hold the same version, and all hints
-  // are delivered.
+  // True if ReplicasAgree() holds for each group. In leaderless models: if
+  // every replica serves, all owners of a key hold the same version, and all
+  // hints are delivered.
   bool Converged() const;
   // The node that votes and stores no data; kNoNode if there is none.
   NodeId Witness() const;
   // Whether the replicas of `group` on `nodes` serve, have applied their whole
   // logs, are at the same log index, and hold the same data (except a witness).
   // For models with a log.
-  bool Agree(const std::vector<const SimNode*>& nodes,
-             GroupId group = kFirstDataGroup) const;
+  bool ReplicasAgree(const std::vector<const SimNode*>& nodes,
+                     GroupId group = kFirstDataGroup) const;
   // The current view of the config service. For a Raft config service, this is
   // the newest view among the members that are up. Null if there is no view.
   const replication::ClusterView* ConfigView() const;
@@ -162,9 +162,13 @@ class Cluster final : public FaultTarget,
   }
   bool sharded() const { return groups_.size() > 1; }
   // Which group owns which key range.
-  const shard::Table& table() const { return directory_.directory().table(); }
+  const shard::Table& shard_table() const {
+    return directory_.directory().table();
+  }
   // Every table since the load began, oldest first.
-  std::vector<TimestampedTable> Tables() const { return directory_.Tables(); }
+  std::vector<TimestampedTable> ShardTableHistory() const {
+    return directory_.TableHistory();
+  }
   // Returns the initial members of every group, and all later changes.
   std::vector<TimestampedMembers> MembersOverTime() const;
   // True if !HasPendingShardChange(), and the balancer is off or paused.
@@ -172,7 +176,7 @@ class Cluster final : public FaultTarget,
   // True if a split, move or merge of a shard is pending.
   bool HasPendingShardChange() const;
   // Called after each change of the directory of shards.
-  void set_on_directory(DirectoryMirror::Hook hook) {
+  void set_on_directory_change(DirectoryMirror::ChangeCallback hook) {
     directory_.set_on_change(std::move(hook));
   }
   // The nodes that all_groups() lists for the group that owns `key`.
@@ -189,8 +193,8 @@ class Cluster final : public FaultTarget,
     return id.value() < processes_.size() ? processes_[id.value()] : nullptr;
   }
   // The contents of leaderless stores; null for other models.
-  StoreMirror* stores() { return stores_.get(); }
-  const StoreMirror* stores() const { return stores_.get(); }
+  StoreMirror* store_mirror() { return store_mirror_.get(); }
+  const StoreMirror* store_mirror() const { return store_mirror_.get(); }
   // The members of the Raft config service; empty if there is no such service.
   const std::vector<std::unique_ptr<SimNode>>& config_members() const {
     return config_members_;
@@ -252,8 +256,8 @@ class Cluster final : public FaultTarget,
   absl::StatusOr<std::unique_ptr<SimNode>> NewProcess(NodeId id);
   void WatchGroups();
   node::NodeOptions OptionsOf(NodeId id) const;
-  node::ShardManagerOptions ManagerOptions() const;
-  node::TxnResolverOptions ResolverOptions() const;
+  node::ShardManagerOptions MakeShardManagerOptions() const;
+  node::TxnResolverOptions MakeTxnResolverOptions() const;
   bool replaces_dead_members() const {
     return sharded() &&
            shard::ReplacesDeadNodes(Kv(scenario_.cluster).balancer);
@@ -285,16 +289,18 @@ class Cluster final : public FaultTarget,
   // Returns options for a sharded client with many retries and a long deadline.
   client::ShardedOptions RetryingClientOptions() const;
   SimClientOptions ClientOptions(std::uint32_t number) const;
-  SimClientOptions ScriptOptions() const;
+  SimClientOptions ScriptClientOptions() const;
   SimClient& ReplaceScriptClient(SimClientOptions options, Recorder* recorder);
   // Makes the config service appoint `node` as the primary.
-  CommandResult Grant(NodeId node, const std::vector<NodeId>& in_sync);
+  CommandResult GrantEpoch(NodeId node, const std::vector<NodeId>& in_sync);
   // Tells the replica directly to become leader, without the config service.
   CommandResult Promote(NodeId node);
   // Asks the leader of the raft config service to appoint `node`.
-  CommandResult Appoint(NodeId node, const std::vector<NodeId>& in_sync);
-  CommandResult ChangeGroup(MembershipAction action,
-                            const std::vector<NodeId>& nodes, GroupId group);
+  CommandResult AppointViaConfigLeader(NodeId node,
+                                       const std::vector<NodeId>& in_sync);
+  CommandResult ChangeGroupMembers(MembershipAction action,
+                                   const std::vector<NodeId>& nodes,
+                                   GroupId group);
   void RecordNodeEvent(NodeId node, reports::NodeEventKind kind,
                        std::uint64_t term = 0);
 
@@ -323,18 +329,18 @@ class Cluster final : public FaultTarget,
   reports::History* history_;
   SimNetwork network_;
   FaultDriver* driver_ = nullptr;
-  std::unique_ptr<StoreMirror> stores_;
-  std::unique_ptr<PurgeLedger> purges_;
-  // Parallel to all_groups_. Never empty.
+  std::unique_ptr<StoreMirror> store_mirror_;
+  std::unique_ptr<PurgeLedger> purge_ledger_;
+  // Parallel to initial_members_. Never empty.
   std::vector<std::unique_ptr<GroupMonitor>> monitors_;
-  std::unique_ptr<GroupMonitor>
-      config_monitor_;  // null without a config service
+  // Null without a config service.
+  std::unique_ptr<GroupMonitor> config_monitor_;
   // One recorder for the config service, and one for each group if there are
   // several groups.
-  std::vector<std::unique_ptr<RoleRecorder>> roles_;
+  std::vector<std::unique_ptr<RoleRecorder>> role_recorders_;
 
   const std::vector<client::GroupNodes> groups_;
-  std::vector<client::GroupNodes> all_groups_;  // with their first members
+  std::vector<client::GroupNodes> initial_members_;  // with their first members
   std::vector<client::GroupNodes> possible_members_;  // see all_groups()
   const shard::Table initial_shards_;                 // the initial table
   DirectoryMirror directory_;
@@ -345,15 +351,15 @@ class Cluster final : public FaultTarget,
   std::vector<std::unique_ptr<SimNode>> config_members_;
   std::unique_ptr<ConfigHost> config_host_;  // scripted config service
   std::vector<SimNode*> processes_;          // by node number
-  OpSource source_;
+  OpSource op_source_;
   Recorder recorder_;
   std::vector<std::unique_ptr<ClientHost>> clients_;
   std::unique_ptr<ClientHost> script_client_;
-  std::uint32_t script_clients_ = 0;         // created so far
-  std::unique_ptr<ShardOperator> operator_;  // null without shards
+  std::uint32_t script_clients_created_ = 0;  // created so far
+  std::unique_ptr<ShardOperator> operator_;   // null without shards
 
   std::vector<Halt> halts_;
-  std::set<NodeId> ever_down_;  // nodes that were down at least once
+  std::set<NodeId> nodes_ever_down_;  // nodes that were down at least once
   std::set<std::pair<NodeId, GroupId>> followers_;  // only on nodes that are up
   Supervisor supervisor_;
 };

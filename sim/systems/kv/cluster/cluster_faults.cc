@@ -67,8 +67,8 @@ struct Group {
 };
 
 // The members after `action` was applied to `nodes`.
-Group Changed(const replication::Status& now, MembershipAction action,
-              const std::vector<NodeId>& nodes) {
+Group MembersAfter(const replication::Status& now, MembershipAction action,
+                   const std::vector<NodeId>& nodes) {
   Group group{now.voters, now.learners};
   group.voters.insert(group.voters.end(), now.demoted.begin(),
                       now.demoted.end());
@@ -88,7 +88,7 @@ Group Changed(const replication::Status& now, MembershipAction action,
 }
 
 std::vector<NodeId> VotersOf(const replication::Status& now) {
-  return Changed(now, MembershipAction::kRemove, {}).voters;
+  return MembersAfter(now, MembershipAction::kRemove, {}).voters;
 }
 
 // True if the group that the node `self` leads with `leader` is in the state
@@ -98,9 +98,9 @@ bool IsChangeCommitted(MembershipAction action,
                        const replica::Replica& leader, NodeId self) {
   if (action == MembershipAction::kTransferLeader) return self == nodes.front();
   const replication::Status* const now = leader.status();
-  if (now == nullptr || !now->settled) return false;
-  const Group members = Changed(*now, MembershipAction::kRemove, {});
-  const Group wanted = Changed(*now, action, nodes);
+  if (now == nullptr || !now->membership_settled) return false;
+  const Group members = MembersAfter(*now, MembershipAction::kRemove, {});
+  const Group wanted = MembersAfter(*now, action, nodes);
   return members.voters == wanted.voters && members.learners == wanted.learners;
 }
 
@@ -108,7 +108,7 @@ bool IsChangeCommitted(MembershipAction action,
 // null for a scripted config service, which has no replica.
 void ReportStateToMonitor(const SimNode* process, GroupMonitor* watch) {
   if (process == nullptr) return;
-  const replica::Replica* const replica = process->Find(watch->group());
+  const replica::Replica* const replica = process->FindReplica(watch->group());
   if (replica != nullptr) watch->NoteState(replica->Inspect());
 }
 
@@ -165,7 +165,7 @@ NodeCrashReport Cluster::Kill(NodeId node, CrashType death,
     });
   }
   if (!was_up) return report;
-  ever_down_.insert(node);
+  nodes_ever_down_.insert(node);
   RecordNodeEvent(node, reports::NodeEventKind::kDown);
   if (driver_ != nullptr) driver_->OnEvent(FaultEvent::kNodeDown, node);
   return report;
@@ -198,7 +198,7 @@ void Cluster::Pause(NodeId node) {
 
 std::uint64_t Cluster::Resume(NodeId node) {
   RecordNodeEvent(node, reports::NodeEventKind::kResumed);
-  const std::uint64_t waited = network_.WaitingFor(node);
+  const std::uint64_t waited = network_.CountWaitingMessages(node);
   world_->node(node)->Resume();
   return waited;
 }
@@ -234,11 +234,11 @@ void Cluster::OnCorruptRead(const SimNode& process, Slice path) const {
 }
 
 void Cluster::NotifyDataLoss(NodeId node, const DiskLosses& losses) {
-  if (losses.places > 0) NotifyDiskCorrupted(node);
+  if (losses.locations > 0) NotifyDiskCorrupted(node);
   // With losses in several places, the node may have lost both a record and the
   // later record that would reveal this loss. Report the damage a second time,
   // so that the oracles do not require the node to notice the loss.
-  if (losses.places > 1) NotifyDiskCorrupted(node);
+  if (losses.locations > 1) NotifyDiskCorrupted(node);
   if (losses.silent > 0) NotifySilentLoss(node, /*only_log=*/false);
 }
 
@@ -274,7 +274,7 @@ NodeDisk* Cluster::Disk(NodeId node) {
 }
 
 void Cluster::NoteDiskCopied(NodeId node) {
-  if (stores_ != nullptr) stores_->NoteCopied(node);
+  if (store_mirror_ != nullptr) store_mirror_->NoteDiskCopied(node);
 }
 
 bool Cluster::NoteDiskReplaced(NodeId node, bool old_copy) {
@@ -297,19 +297,21 @@ bool Cluster::NoteDiskReplaced(NodeId node, bool old_copy) {
 
 CommandResult Cluster::ChangeConfig(ConfigAction action, NodeId node,
                                     const std::vector<NodeId>& in_sync) {
-  CommandResult result =
-      action == ConfigAction::kGrant ? Grant(node, in_sync) : Promote(node);
+  CommandResult result = action == ConfigAction::kGrant
+                             ? GrantEpoch(node, in_sync)
+                             : Promote(node);
   if (!result.done)
     result.goal_holds = [this, node] { return Leader() == node; };
   return result;
 }
 
-CommandResult Cluster::Grant(NodeId node, const std::vector<NodeId>& in_sync) {
+CommandResult Cluster::GrantEpoch(NodeId node,
+                                  const std::vector<NodeId>& in_sync) {
   if (!capabilities_.needs_config_service) {
     return Refused(
         "replicas do not use the config service with this failover rule");
   }
-  if (config_host_ == nullptr) return Appoint(node, in_sync);
+  if (config_host_ == nullptr) return AppointViaConfigLeader(node, in_sync);
   ConfigHost& config = *config_host_;
   if (!config.up()) return Refused("the config service is down");
   const Epoch before = config.view().epoch;
@@ -324,14 +326,14 @@ CommandResult Cluster::Grant(NodeId node, const std::vector<NodeId>& in_sync) {
                            " granted to ", NodeName(node)));
 }
 
-CommandResult Cluster::Appoint(NodeId node,
-                               const std::vector<NodeId>& in_sync) {
+CommandResult Cluster::AppointViaConfigLeader(
+    NodeId node, const std::vector<NodeId>& in_sync) {
   SimNode* const leader = FindProcess(ConfigLeader());
   if (leader == nullptr || !leader->serving()) {
     return Refused("the config service has no leader");
   }
   const WorldScope scope(world_, leader->id());
-  if (!leader->process().Appoint(node, in_sync)) {
+  if (!leader->first_replica().Appoint(node, in_sync)) {
     return Refused(absl::StrCat(NodeName(leader->id()),
                                 " is not the leader, or ", NodeName(node),
                                 " is not in sync"));
@@ -346,7 +348,7 @@ CommandResult Cluster::Promote(NodeId node) {
     return Refused(absl::StrCat(NodeName(node), " is not serving"));
   }
   const WorldScope scope(world_, node);
-  const Slice refused = replica->process().Promote();
+  const Slice refused = replica->first_replica().Promote();
   if (!refused.empty()) {
     return Refused(absl::StrCat(NodeName(node), " ", refused));
   }
@@ -373,18 +375,18 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
   WR_CHECK(!nodes.empty());
   const auto change = [this, action](const std::vector<NodeId>& members,
                                      GroupId group) {
-    CommandResult result = ChangeGroup(action, members, group);
+    CommandResult result = ChangeGroupMembers(action, members, group);
     result.goal_holds = [this, action, members, group] {
       const SimNode* const leader = FindProcess(MonitorOf(group).leader());
       return leader != nullptr && leader->Serves(group) &&
-             IsChangeCommitted(action, members, *leader->Find(group),
+             IsChangeCommitted(action, members, *leader->FindReplica(group),
                                leader->id());
     };
     return result;
   };
   if (!sharded()) return change(nodes, kFirstDataGroup);
   std::vector<GroupCommand> commands;
-  for (const client::GroupNodes& group : all_groups_) {
+  for (const client::GroupNodes& group : initial_members_) {
     if (only != GroupId() && group.group != only) continue;
     std::vector<NodeId> members;
     if (replaces_dead_members() && only != GroupId()) {
@@ -404,9 +406,9 @@ CommandResult Cluster::ChangeMembership(MembershipAction action,
   return SubmitToAllGroups(commands);
 }
 
-CommandResult Cluster::ChangeGroup(MembershipAction action,
-                                   const std::vector<NodeId>& nodes,
-                                   GroupId group) {
+CommandResult Cluster::ChangeGroupMembers(MembershipAction action,
+                                          const std::vector<NodeId>& nodes,
+                                          GroupId group) {
   const NodeId leading = MonitorOf(group).leader();
   if (leading == kNoNode) return Refused("there is no leader");
   SimNode* leader = FindNode(leading);
@@ -415,7 +417,7 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
         absl::StrCat(NodeName(leading), " is the leader but is not serving"));
   }
   const WorldScope scope(world_, leading);
-  replica::Replica& replica = *leader->Find(group);
+  replica::Replica& replica = *leader->FindReplica(group);
   Slice refused;
   std::string done;
   if (action == MembershipAction::kTransferLeader) {
@@ -423,7 +425,7 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
     done = absl::StrCat("asked to transfer leadership to ",
                         NodeName(nodes.front()));
   } else {
-    const Group members = Changed(*replica.status(), action, nodes);
+    const Group members = MembersAfter(*replica.status(), action, nodes);
     const bool adds = action == MembershipAction::kAdd ||
                       action == MembershipAction::kSetVoters;
     if (adds && replaces_dead_members()) {
@@ -441,15 +443,16 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
                  absl::c_linear_search(wanted, node);
         });
       };
-      const std::size_t known = directory_.Members().size();
+      const std::size_t known = directory_.MembershipHistory().size();
       const auto happened = [this, group, follows, known] {
-        const std::vector<TimestampedMembers> rows = directory_.Members();
+        const std::vector<TimestampedMembers> rows =
+            directory_.MembershipHistory();
         for (std::size_t i = known; i < rows.size(); ++i) {
           if (rows[i].group == group && follows(rows[i].members)) return true;
         }
         // The directory learns of a change later than the group's leader.
         const SimNode* node = FindProcess(MonitorOf(group).leader());
-        const auto* now = node == nullptr ? nullptr : node->Find(group);
+        const auto* now = node == nullptr ? nullptr : node->FindReplica(group);
         return now != nullptr && now->status() != nullptr &&
                follows(VotersOf(*now->status()));
       };
@@ -459,7 +462,8 @@ CommandResult Cluster::ChangeGroup(MembershipAction action,
     for (const NodeId id : nodes) {
       // A node with an older program would halt at an entry of a newer format.
       const SimNode* const node = FindProcess(id);
-      const auto* const own = node == nullptr ? nullptr : node->Find(group);
+      const auto* const own =
+          node == nullptr ? nullptr : node->FindReplica(group);
       if (action != MembershipAction::kRemove && own != nullptr &&
           own->options().newest_format < replica.format()) {
         return Refused(absl::StrCat(NodeName(id), " must be upgraded first"));
@@ -482,7 +486,7 @@ CommandResult Cluster::ChangeShards(const FaultSpec& command) {
                                                             : Kind::kMerge;
   // A hash slot is never split, so with hash placement the command applies to
   // the key's whole slot.
-  const std::string key = table().placement() == shard::Placement::kHash
+  const std::string key = shard_table().placement() == shard::Placement::kHash
                               ? shard::FirstOfSlot(shard::SlotOf(command.key))
                               : command.key;
   return operator_->SubmitCommand(

@@ -17,7 +17,7 @@ ConfigHost::ConfigHost(World* world, SimNetwork* network, env::Trace* trace,
     : network_(network),
       trace_(trace),
       options_(options),
-      cluster_(cluster),
+      cluster_id_(cluster),
       runtime_(world, id),
       service_(options) {}
 
@@ -50,7 +50,7 @@ void ConfigHost::OnTimer(std::uint64_t cookie) {
   service_.OnTick(runtime_.world()->now(), &output);
   ReportNewView();
   if (service_.view().epoch != before &&
-      trace_->on(env::Component::kMembership)) {
+      trace_->enabled(env::Component::kMembership)) {
     trace_->Log(env::Component::kMembership, "config.grant",
                 absl::StrCat("epoch ", service_.view().epoch.value(), " to ",
                              NodeName(service_.view().primary)));
@@ -65,7 +65,7 @@ void ConfigHost::OnMessage(NodeId, Slice bytes) {
   Slice body;
   config_service::ConfigRequest request;
   if (!wire::DecodeFrame(bytes, &header, &body).ok() ||
-      header.cluster != cluster_ ||
+      header.cluster != cluster_id_ ||
       header.kind != wire::FrameKind::kConfigRequest ||
       !config_service::DecodeConfigRequest(body, &request).ok()) {
     return;
@@ -85,8 +85,8 @@ void ConfigHost::ReportNewView() {
 
 bool ConfigHost::Grant(NodeId primary, const std::vector<NodeId>& in_sync) {
   config_service::ConfigService::Output output;
-  const bool granted =
-      service_.Grant(runtime_.world()->now(), primary, in_sync, &output);
+  const bool granted = service_.AppointPrimary(runtime_.world()->now(), primary,
+                                               in_sync, &output);
   ReportNewView();
   SendAll(output);
   return granted;
@@ -94,13 +94,13 @@ bool ConfigHost::Grant(NodeId primary, const std::vector<NodeId>& in_sync) {
 
 void ConfigHost::SendAll(const config_service::ConfigService::Output& output) {
   for (const auto& [to, reply] : output) {
-    body_.clear();
-    config_service::EncodeConfigReply(reply, &body_);
+    reply_buffer_.clear();
+    config_service::EncodeConfigReply(reply, &reply_buffer_);
     std::string frame = bus_->AcquireBuffer();
     wire::EncodeFrame({.kind = wire::FrameKind::kConfigReply,
-                       .cluster = cluster_,
+                       .cluster = cluster_id_,
                        .incarnation = runtime_.incarnation()},
-                      body_, &frame);
+                      reply_buffer_, &frame);
     bus_->Send(to, std::move(frame));
   }
 }

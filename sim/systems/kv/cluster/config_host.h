@@ -53,13 +53,13 @@ class ConfigHost final : private env::MessageReceiver,
   SimNetwork* network_;
   env::Trace* trace_;
   config_service::ConfigServiceOptions options_;
-  std::uint64_t cluster_;
+  std::uint64_t cluster_id_;
   NodeRuntime runtime_;
   config_service::ConfigService service_;
   std::unique_ptr<SimBus> bus_;
   std::function<void(const replication::ClusterView&)> on_view_;
   Epoch reported_epoch_;
-  std::string body_;
+  std::string reply_buffer_;
 };
 
 }  // namespace wringer::sim

@@ -16,7 +16,7 @@ struct TimestampedTable {
   shard::Table table;
 };
 
-// The same for RunResult::shards.
+// The same for RunResult::shard_map_history.
 std::vector<TimestampedShardMap> ShardMapsOf(
     std::vector<TimestampedTable> tables);
 

@@ -34,22 +34,23 @@ std::optional<txn::Batch> ExecutedBatch(const replica::EntryApplied& applied) {
 
 void DirectoryMirror::OnAppended(const replica::EntriesAppended& appended) {
   const LogPosition first = appended.entries->front().position();
-  if (!appended.leads || first.term == appended.before) return;
-  before_[first.term] = {appended.before, first.index.prev()};
+  if (!appended.is_leader || first.term == appended.previous_term) return;
+  position_before_term_[first.term] = {appended.previous_term,
+                                       first.index.prev()};
 }
 
 void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
   const LogPosition at = applied.position;
   newest_applied_ = std::max(newest_applied_, at);
-  if (step_at_.contains(at)) return;
-  const auto before = before_.find(at.term);
-  const bool begins =
-      before != before_.end() && before->second.index.next() == at.index;
+  if (step_by_position_.contains(at)) return;
+  const auto before = position_before_term_.find(at.term);
+  const bool begins = before != position_before_term_.end() &&
+                      before->second.index.next() == at.index;
   const std::optional<txn::Batch> batch = ExecutedBatch(applied);
   if (!begins && !batch) return;
   RestoreStep(StepAt(begins ? before->second : at));
-  Items& written = steps_.emplace_back(Step{step_, {}}).written;
-  step_at_[at] = step_ = steps_.size() - 1;
+  Items& written = steps_.emplace_back(Step{current_step_, {}}).written_items;
+  step_by_position_[at] = current_step_ = steps_.size() - 1;
   if (batch) {
     // Execute fails only if the group has lost entries that it had executed.
     txn::Execute(
@@ -67,18 +68,19 @@ void DirectoryMirror::OnApplied(const replica::EntryApplied& applied) {
 }
 
 void DirectoryMirror::RestoreStep(std::size_t step) {
-  if (std::exchange(step_, step) == step) return;
+  if (std::exchange(current_step_, step) == step) return;
   items_.clear();
   // The newest write of a key comes first, and `insert` keeps it.
-  for (; step != 0; step = steps_[step].before) {
-    items_.insert(steps_[step].written.begin(), steps_[step].written.end());
+  for (; step != 0; step = steps_[step].previous_step) {
+    items_.insert(steps_[step].written_items.begin(),
+                  steps_[step].written_items.end());
   }
 }
 
 // Forgets the data of `term`, because the group may write different entries
 // with the same term number.
 void DirectoryMirror::OnEntriesLost(Term term) {
-  std::erase_if(step_at_,
+  std::erase_if(step_by_position_,
                 [term](const auto& one) { return one.first.term == term; });
   newest_applied_ = {term, LogIndex()};
 }
@@ -87,20 +89,20 @@ void DirectoryMirror::Publish() {
   shard::DirectoryRead read(shard::Directory(initial_shards_),
                             &initial_shards_);
   for (absl::StatusOr<bool> all = false; !*all;) {
-    all = read.OnResponse(Answer(read.request()));
+    all = read.OnResponse(ServeMultiRead(read.request()));
     WR_CHECK(all.ok());
   }
   directory_ = read.result();
-  if (!(directory_.table() == tables_.back().table)) {
-    tables_.push_back({world_->now(), directory_.table()});
+  if (!(directory_.table() == table_history_.back().table)) {
+    table_history_.push_back({world_->now(), directory_.table()});
   }
   NoteMembers();
   if (on_change_) on_change_(directory_);
 }
 
-std::vector<TimestampedTable> DirectoryMirror::Tables() const {
+std::vector<TimestampedTable> DirectoryMirror::TableHistory() const {
   std::vector<TimestampedTable> tables;
-  for (const TimestampedTable& one : tables_) {
+  for (const TimestampedTable& one : table_history_) {
     const Nanos since = ToScenarioTime(one.since);
     if (since == 0) tables.clear();
     tables.push_back({since, one.table});
@@ -108,8 +110,8 @@ std::vector<TimestampedTable> DirectoryMirror::Tables() const {
   return tables;
 }
 
-std::vector<TimestampedMembers> DirectoryMirror::Members() const {
-  std::vector<TimestampedMembers> members = members_;
+std::vector<TimestampedMembers> DirectoryMirror::MembershipHistory() const {
+  std::vector<TimestampedMembers> members = membership_history_;
   for (TimestampedMembers& one : members) one.since = ToScenarioTime(one.since);
   return members;
 }
@@ -117,14 +119,15 @@ std::vector<TimestampedMembers> DirectoryMirror::Members() const {
 void DirectoryMirror::NoteMembers() {
   for (const shard::GroupMembers& row : directory_.groups()) {
     const auto last = std::find_if(
-        members_.rbegin(), members_.rend(),
+        membership_history_.rbegin(), membership_history_.rend(),
         [&row](const auto& one) { return one.group == row.group; });
-    if (last != members_.rend() && last->members == row.members) continue;
-    members_.push_back({world_->now(), row.group, row.members});
+    if (last != membership_history_.rend() && last->members == row.members)
+      continue;
+    membership_history_.push_back({world_->now(), row.group, row.members});
   }
 }
 
-txn::MultiReadResult DirectoryMirror::Answer(
+txn::MultiReadResult DirectoryMirror::ServeMultiRead(
     const txn::MultiRead& request) const {
   txn::MultiReadResult result;
   const auto add = [&](const std::string& key, const txn::Version& version) {

@@ -25,23 +25,23 @@ namespace wringer::sim {
 class DirectoryMirror final : public Oracle {
  public:
   // Called after each change.
-  using Hook = std::function<void(const shard::Directory&)>;
+  using ChangeCallback = std::function<void(const shard::Directory&)>;
 
   DirectoryMirror(const World* world, const shard::Table& initial_shards)
       : world_(world),
         initial_shards_(initial_shards),
         directory_(initial_shards),
-        tables_{{0, initial_shards}} {}
+        table_history_{{0, initial_shards}} {}
 
-  void set_on_change(Hook hook) { on_change_ = std::move(hook); }
+  void set_on_change(ChangeCallback hook) { on_change_ = std::move(hook); }
   const shard::Directory& directory() const { return directory_; }
   // Every table since the load began, starting with the table valid at that
   // time.
-  std::vector<TimestampedTable> Tables() const;
+  std::vector<TimestampedTable> TableHistory() const;
   // Returns every change of a group's members, with its time (0 if before the
   // load). The time is when the directory recorded the change; the group itself
   // changed a little earlier.
-  std::vector<TimestampedMembers> Members() const;
+  std::vector<TimestampedMembers> MembershipHistory() const;
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   // Replicas apply the same entry at different times. Only the first report of
@@ -53,15 +53,15 @@ class DirectoryMirror final : public Oracle {
   using Items = StringMap<txn::Version>;
 
   // One change of the data of group 1: the items that an entry has written.
-  // `before` is the index in `steps_` of the previous change.
+  // `previous_step` is the index in `steps_` of the previous change.
   struct Step {
-    std::size_t before = 0;
-    Items written{};
+    std::size_t previous_step = 0;
+    Items written_items{};
   };
 
   // Returns the index in `steps_` of the last change at or before `position`.
   std::size_t StepAt(LogPosition position) const {
-    return std::prev(step_at_.upper_bound(position))->second;
+    return std::prev(step_by_position_.upper_bound(position))->second;
   }
   // Sets `items_` to the data as it was after `step`.
   void RestoreStep(std::size_t step);
@@ -73,24 +73,25 @@ class DirectoryMirror final : public Oracle {
   Nanos ToScenarioTime(Nanos at) const {
     return std::max<Nanos>(0, at - world_->scenario_start());
   }
-  txn::MultiReadResult Answer(const txn::MultiRead& request) const;
+  txn::MultiReadResult ServeMultiRead(const txn::MultiRead& request) const;
 
   const World* const world_;
-  Hook on_change_;
+  ChangeCallback on_change_;
   const shard::Table initial_shards_;
   shard::Directory directory_;
   // Uses world time, because the scenario clock starts later.
-  std::vector<TimestampedTable> tables_;
-  std::vector<TimestampedMembers> members_;
+  std::vector<TimestampedTable> table_history_;
+  std::vector<TimestampedMembers> membership_history_;
   // There is one step for the first entry of each term, and one for each
   // change. Old steps are kept, because a group that is restored from old disks
   // continues from an old step.
   std::vector<Step> steps_ = {Step{0, {}}};
-  std::map<LogPosition, std::size_t> step_at_ = {{LogPosition(), 0}};
+  std::map<LogPosition, std::size_t> step_by_position_ = {{LogPosition(), 0}};
   Items items_;
-  std::size_t step_ = 0;                // `items_` are the data after this step
-  std::map<Term, LogPosition> before_;  // the entry before each term's first
-  LogPosition newest_applied_;          // the newest executed entry
+  std::size_t current_step_ = 0;  // `items_` are the data after this step
+  // The entry before each term's first.
+  std::map<Term, LogPosition> position_before_term_;
+  LogPosition newest_applied_;  // the newest executed entry
 };
 
 }  // namespace wringer::sim

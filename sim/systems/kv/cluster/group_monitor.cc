@@ -12,31 +12,31 @@ void GroupMonitor::AddObserver(Oracle* observer) {
 }
 
 void GroupMonitor::OnDeath(NodeCrashEvent death) {
-  death.disk_wiped |= reset_.erase(death.node) > 0;
-  death.disk_failed = failed_.erase(death.node) > 0;
-  began_[death.node] = Term();
+  death.disk_wiped |= reset_nodes_.erase(death.node) > 0;
+  death.disk_failed = nodes_with_failed_io_.erase(death.node) > 0;
+  last_term_begun_[death.node] = Term();
   for (Oracle* oracle : observers_) oracle->OnDeath(death);
 }
 
 void GroupMonitor::OnSilentLoss(NodeId node, bool only_log) {
-  lost_silently_ = true;
-  if (!only_log) maybe_forgotten_ = terms_;
+  had_silent_loss_ = true;
+  if (!only_log) maybe_forgotten_terms_ = begun_terms_;
   for (Oracle* oracle : observers_) oracle->OnSilentLoss(node);
 }
 
 void GroupMonitor::OnTermBegins(const replica::EntriesAppended& appended) {
   const LogPosition first = appended.entries->front().position();
-  terms_.insert(first.term);
+  begun_terms_.insert(first.term);
   bool survives = false;  // a replica may have old entries of this term
   for (std::optional<Term>& held : max_possible_term_.values()) {
     if (!held.has_value()) continue;
     survives |= *held >= first.term;
     held = std::max(*held, first.term);
   }
-  if (!lost_silently_) return;
-  const bool again = maybe_forgotten_.contains(first.term);
-  if (again) begun_twice_.insert(first.term);
-  const LogPosition last{appended.before, first.index.prev()};
+  if (!had_silent_loss_) return;
+  const bool again = maybe_forgotten_terms_.contains(first.term);
+  if (again) terms_begun_twice_.insert(first.term);
+  const LogPosition last{appended.previous_term, first.index.prev()};
   for (Oracle* oracle : observers_) {
     if (again || last < newest_executed_) oracle->OnEntriesLost(first.term);
     if (again && survives) oracle->OnTermReused(first.term);
@@ -45,18 +45,18 @@ void GroupMonitor::OnTermBegins(const replica::EntriesAppended& appended) {
 
 void GroupMonitor::NoteState(const replica::ReplicaView& view) {
   if (view.replication == nullptr) return;
-  longest_[view.id] = std::max(longest_[view.id], view.durable.log);
-  executed_[view.id] = std::max(executed_[view.id], view.applied);
-  if (!view.replication->lost_data) replaced_.erase(view.id);
+  longest_log_[view.id] = std::max(longest_log_[view.id], view.durable.log);
+  max_executed_[view.id] = std::max(max_executed_[view.id], view.applied);
+  if (!view.replication->lost_data) replaced_disks_.erase(view.id);
 }
 
 bool GroupMonitor::OnDiskReplaced(NodeId node, bool old_copy,
                                   const std::vector<NodeId>& members) {
-  replaced_[node] = old_copy;
+  replaced_disks_[node] = old_copy;
   // An old copy of a disk may bring back the old entries of a term that began
   // twice.
   if (old_copy) {
-    for (const Term term : begun_twice_) {
+    for (const Term term : terms_begun_twice_) {
       for (Oracle* oracle : observers_) oracle->OnTermReused(term);
     }
   }
@@ -65,13 +65,13 @@ bool GroupMonitor::OnDiskReplaced(NodeId node, bool old_copy,
   LogPosition executed;  // newest entry that the replaced disks had applied
   LogPosition kept;      // newest entry that the other disks have stored
   for (const NodeId member : members) {
-    if (!replaced_.contains(member)) {
-      kept = std::max(kept, longest_[member]);
+    if (!replaced_disks_.contains(member)) {
+      kept = std::max(kept, longest_log_[member]);
       continue;
     }
     ++count;
-    has_copy |= replaced_[member];
-    executed = std::max(executed, executed_[member]);
+    has_copy |= replaced_disks_[member];
+    executed = std::max(executed, max_executed_[member]);
   }
   const bool lost =
       count == members.size() ||
@@ -87,15 +87,15 @@ bool GroupMonitor::OnDiskReplaced(NodeId node, bool old_copy,
 }
 
 bool GroupMonitor::StoresLackWrites(const std::vector<NodeId>& members) const {
-  if (options_.stores == nullptr) return false;
+  if (options_.store_mirror == nullptr) return false;
   std::set<NodeId> holders(members.begin(), members.end());
   std::set<NodeId> restored;
-  for (const auto& [node, old_copy] : replaced_) {
+  for (const auto& [node, old_copy] : replaced_disks_) {
     if (old_copy) restored.insert(node);
     // The mirror shows the former store of a wiped node until that node boots.
     if (!old_copy) holders.erase(node);
   }
-  return !options_.stores->LostWrites(holders, restored).empty();
+  return !options_.store_mirror->LostWrites(holders, restored).empty();
 }
 
 void GroupMonitor::OnServing(const replica::ReplicaView& view) {
@@ -104,14 +104,15 @@ void GroupMonitor::OnServing(const replica::ReplicaView& view) {
   listener_->OnServing(options_.group, view.id);
 }
 
-void GroupMonitor::OnPromise(const replica::PromisingMessageSent& promise) {
-  served_[promise.node] = 1;
+void GroupMonitor::OnPromise(const replica::PromiseSent& promise) {
+  has_served_[promise.node] = 1;
   for (Oracle* oracle : observers_) oracle->OnPromise(promise);
 }
 
 void GroupMonitor::OnAppended(const replica::EntriesAppended& appended) {
   const Term term = appended.entries->back().term;
-  if (appended.leads && std::exchange(began_[appended.node], term) != term) {
+  if (appended.is_leader &&
+      std::exchange(last_term_begun_[appended.node], term) != term) {
     OnTermBegins(appended);
   }
   std::optional<Term>& held = max_possible_term_[appended.node];
@@ -120,7 +121,7 @@ void GroupMonitor::OnAppended(const replica::EntriesAppended& appended) {
 }
 
 void GroupMonitor::OnApplied(const replica::EntryApplied& applied) {
-  served_[applied.node] = 1;
+  has_served_[applied.node] = 1;
   newest_executed_ = std::max(newest_executed_, applied.position);
   for (Oracle* oracle : observers_) oracle->OnApplied(applied);
 }
@@ -130,7 +131,7 @@ void GroupMonitor::OnPurging(const replica::TombstonesPurging& purging) {
 }
 
 void GroupMonitor::OnStoreChanged(const replica::StoreChanged& change) {
-  served_[change.node] = 1;
+  has_served_[change.node] = 1;
   for (Oracle* oracle : observers_) oracle->OnStoreChanged(change);
 }
 
@@ -142,7 +143,7 @@ void GroupMonitor::OnStateLost(NodeId node, const absl::Status& damage) {
   // kAborted means that the data is intact, but the replica has applied entries
   // that its group has lost. The replica then discards its log as well.
   const bool diverged = absl::IsAborted(damage);
-  if (diverged || !options_.has_log) reset_.insert(node);
+  if (diverged || !options_.has_log) reset_nodes_.insert(node);
   if (diverged) return;
   for (Oracle* oracle : observers_) oracle->OnStateLost(node, damage);
 }
@@ -160,16 +161,18 @@ void GroupMonitor::OnWriteAcknowledged(
   for (Oracle* oracle : observers_) oracle->OnWriteAcknowledged(answer);
 }
 
-void GroupMonitor::OnInstalling(const replica::SnapshotInstalling& installing) {
-  for (Oracle* oracle : observers_) oracle->OnInstalling(installing);
+void GroupMonitor::OnSnapshotInstalling(
+    const replica::SnapshotInstalling& installing) {
+  for (Oracle* oracle : observers_) oracle->OnSnapshotInstalling(installing);
 }
 
-void GroupMonitor::OnInstalled(const replica::SnapshotInstalledAt& installed) {
-  for (Oracle* oracle : observers_) oracle->OnInstalled(installed);
+void GroupMonitor::OnSnapshotInstalled(
+    const replica::SnapshotInstallFinished& installed) {
+  for (Oracle* oracle : observers_) oracle->OnSnapshotInstalled(installed);
 }
 
-void GroupMonitor::OnRole(const replica::RoleChanged& role) {
-  for (Oracle* oracle : observers_) oracle->OnRole(role);
+void GroupMonitor::OnRoleChanged(const replica::RoleChanged& role) {
+  for (Oracle* oracle : observers_) oracle->OnRoleChanged(role);
   if (role.role == replication::Role::kLeader && role.term >= leader_term_) {
     leader_term_ = role.term;
     if (role.node != leader_) former_leader_ = leader_;
@@ -178,13 +181,13 @@ void GroupMonitor::OnRole(const replica::RoleChanged& role) {
   listener_->OnRole(options_.group, role);
 }
 
-void GroupMonitor::OnView(const replica::ViewInstalled& installed) {
-  for (Oracle* oracle : observers_) oracle->OnView(installed);
-  for (Oracle* oracle : view_observers_) oracle->OnView(installed);
+void GroupMonitor::OnViewInstalled(const replica::ViewInstalled& installed) {
+  for (Oracle* oracle : observers_) oracle->OnViewInstalled(installed);
+  for (Oracle* oracle : view_observers_) oracle->OnViewInstalled(installed);
 }
 
-void GroupMonitor::OnOwnership(const replica::OwnershipChanged& change) {
-  for (Oracle* oracle : observers_) oracle->OnOwnership(change);
+void GroupMonitor::OnOwnershipChanged(const replica::OwnershipChanged& change) {
+  for (Oracle* oracle : observers_) oracle->OnOwnershipChanged(change);
   listener_->OnOwnership(change);
 }
 
@@ -193,7 +196,8 @@ void GroupMonitor::OnHalted(const replica::ReplicaHalted& halted) {
   // disk. For models with a log, PromiseOracle::OnHalted handles this case.
   const bool disk_failed =
       absl::IsUnavailable(halted.why) || absl::IsFailedPrecondition(halted.why);
-  if (!options_.has_log && disk_failed) failed_.insert(halted.node);
+  if (!options_.has_log && disk_failed)
+    nodes_with_failed_io_.insert(halted.node);
   for (Oracle* oracle : observers_) oracle->OnHalted(halted);
   listener_->OnHalted(halted);
 }

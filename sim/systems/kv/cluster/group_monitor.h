@@ -35,7 +35,7 @@ struct GroupMonitorOptions {
   bool watches_store = false;  // see ReplicaObserver
   // Leaderless only: what the stores hold, and the number of copies that a
   // write waits for.
-  const StoreMirror* stores = nullptr;
+  const StoreMirror* store_mirror = nullptr;
   std::size_t write_copies = 0;
 };
 
@@ -64,12 +64,12 @@ class GroupMonitor final : public replica::ReplicaObserver {
 
   // Whether the node has ever promised, executed or stored something. A real
   // server records the same fact in its data directory (daemon/data_dir.h).
-  bool HasServed(NodeId node) { return served_[node] != 0; }
+  bool HasServed(NodeId node) { return has_served_[node] != 0; }
 
   void OnDeath(NodeCrashEvent death);
   // A write or sync failed. That can lose unsynced data, even if the node dies
   // before it notices the error.
-  void OnFailedWrite(NodeId node) { failed_.insert(node); }
+  void OnFailedWrite(NodeId node) { nodes_with_failed_io_.insert(node); }
   // The node lost synced data and cannot detect the loss. `only_log`: the node
   // still has its term and vote, so it cannot vote twice in one term.
   void OnSilentLoss(NodeId node, bool only_log = false);
@@ -77,7 +77,7 @@ class GroupMonitor final : public replica::ReplicaObserver {
   // replica dies, and for all replicas before OnDiskReplaced.
   void NoteState(const replica::ReplicaView& view);
   // The greatest end of the node's durable log that NoteState has seen.
-  LogPosition LongestLog(NodeId node) { return longest_[node]; }
+  LogPosition LongestLog(NodeId node) { return longest_log_[node]; }
   // The disk of `node` was wiped, or replaced by an old copy. Returns true if
   // the group can continue only from old copies. A member counts as replaced
   // until it has caught up. The result is true if at least one replaced member
@@ -92,7 +92,7 @@ class GroupMonitor final : public replica::ReplicaObserver {
 
   bool watches_store() const override { return options_.watches_store; }
   void OnServing(const replica::ReplicaView& view) override;
-  void OnPromise(const replica::PromisingMessageSent& promise) override;
+  void OnPromise(const replica::PromiseSent& promise) override;
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnPurging(const replica::TombstonesPurging& purging) override;
@@ -102,11 +102,13 @@ class GroupMonitor final : public replica::ReplicaObserver {
   void OnSnapshotCorrupt(NodeId node, const absl::Status& why) override;
   void OnScrubbed(NodeId node) override;
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
-  void OnInstalling(const replica::SnapshotInstalling& installing) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
-  void OnRole(const replica::RoleChanged& role) override;
-  void OnView(const replica::ViewInstalled& installed) override;
-  void OnOwnership(const replica::OwnershipChanged& change) override;
+  void OnSnapshotInstalling(
+      const replica::SnapshotInstalling& installing) override;
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override;
+  void OnRoleChanged(const replica::RoleChanged& role) override;
+  void OnViewInstalled(const replica::ViewInstalled& installed) override;
+  void OnOwnershipChanged(const replica::OwnershipChanged& change) override;
   void OnHalted(const replica::ReplicaHalted& halted) override;
   void OnDeleted(const replica::ReplicaDeleted& deleted) override;
 
@@ -120,23 +122,25 @@ class GroupMonitor final : public replica::ReplicaObserver {
   GroupListener* const listener_;
   std::vector<Oracle*> observers_;
   std::vector<Oracle*> view_observers_;
-  std::set<NodeId> reset_;  // nodes that discarded log and data since boot
+  // Nodes that discarded log and data since boot.
+  std::set<NodeId> reset_nodes_;
   // Nodes with a failed write or sync since their boot, and leaderless nodes
   // that a disk failure has halted.
-  std::set<NodeId> failed_;
+  std::set<NodeId> nodes_with_failed_io_;
   // Nodes that have not caught up since their disk was replaced. The value is
   // true for an old copy, and false for an empty disk.
-  std::map<NodeId, bool> replaced_;
-  ByNode<LogPosition> longest_;
-  ByNode<LogPosition> executed_;  // the greatest, also on earlier disks
-  ByNode<std::uint8_t> served_;
-  ByNode<Term> began_;  // the last term that the node has begun since its boot
-  std::set<Term> terms_;  // all terms that a node has begun
-  // A copy of `terms_` from the last silent loss that was not `only_log`. The
-  // node may have forgotten these terms, so they may begin again.
-  std::set<Term> maybe_forgotten_;
-  std::set<Term> begun_twice_;
-  bool lost_silently_ = false;
+  std::map<NodeId, bool> replaced_disks_;
+  ByNode<LogPosition> longest_log_;
+  ByNode<LogPosition> max_executed_;  // the greatest, also on earlier disks
+  ByNode<std::uint8_t> has_served_;
+  // The last term that the node has begun since its boot.
+  ByNode<Term> last_term_begun_;
+  std::set<Term> begun_terms_;  // all terms that a node has begun
+  // A copy of `begun_terms_` from the last silent loss that was not `only_log`.
+  // The node may have forgotten these terms, so they may begin again.
+  std::set<Term> maybe_forgotten_terms_;
+  std::set<Term> terms_begun_twice_;
+  bool had_silent_loss_ = false;
   // The greatest term in a node's log, or in messages on their way to it.
   ByNode<std::optional<Term>> max_possible_term_;
   LogPosition newest_executed_;

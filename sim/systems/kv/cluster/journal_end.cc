@@ -16,14 +16,14 @@ bool LooksLikeTornJournalTail(const DurableImage& image,
   const auto header = wal::DecodeSegmentHeader(*bytes);
   if (!header.has_value()) return false;
   const auto lsn_at = [&header](std::uint64_t offset) {
-    return header->start + offset - wal::kSegmentHeaderBytes;
+    return header->start_lsn + offset - wal::kSegmentHeaderBytes;
   };
-  Lsn durable = header->durable;
+  Lsn durable = header->durable_lsn;
   wal::SegmentScanner scanner({header->wal, header->number}, *bytes,
                               bytes->size());
   while (scanner.Next()) {
     if (scanner.is_gap()) continue;
-    const std::uint32_t unsynced = scanner.record().unsynced;
+    const std::uint32_t unsynced = scanner.record().unsynced_bytes;
     if (unsynced == wal::kUnsyncedUnknown) continue;
     durable = std::max(durable, lsn_at(scanner.begin()) - unsynced);
   }

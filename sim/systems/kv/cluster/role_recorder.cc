@@ -21,7 +21,7 @@ reports::NodeEventKind KindOf(replication::Role role) {
   return reports::NodeEventKind::kFollower;
 }
 
-void RoleRecorder::OnRole(const replica::RoleChanged& change) {
+void RoleRecorder::OnRoleChanged(const replica::RoleChanged& change) {
   history_->AddGroupRole({.ns = world_->scenario_now(),
                           .node = history_->InternName(NodeName(change.node)),
                           .group = group_.value(),

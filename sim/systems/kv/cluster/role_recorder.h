@@ -18,7 +18,7 @@ class RoleRecorder final : public Oracle {
   RoleRecorder(GroupId group, const World* world, reports::History* history)
       : group_(group), world_(world), history_(history) {}
 
-  void OnRole(const replica::RoleChanged& change) override;
+  void OnRoleChanged(const replica::RoleChanged& change) override;
 
  private:
   const GroupId group_;

@@ -12,7 +12,7 @@ namespace {
 // clients, preloading and final reads.
 constexpr std::uint64_t kFirstOp = std::uint64_t{1} << 50;
 // The delay before a command is retried, if group 1 did not answer.
-constexpr Nanos kPause = 100 * kMillisecond;
+constexpr Nanos kRetryDelay = 100 * kMillisecond;
 
 }  // namespace
 
@@ -111,7 +111,7 @@ void ShardOperator::SendNext() {
 
 void ShardOperator::OnSent(const absl::Status& status) {
   if (absl::IsUnavailable(status)) {
-    env_.fibers->ArmTimer(kPause, this, 0);
+    env_.fibers->ArmTimer(kRetryDelay, this, 0);
     return;
   }
   commands_.pop_front();

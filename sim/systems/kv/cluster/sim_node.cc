@@ -24,10 +24,10 @@ OpId FirstOpOf(NodeId node, Incarnation boot) {
 
 }  // namespace
 
-SimNode::SimNode(const SimNodeParts& parts, NodeId id, const DiskOptions& disk,
-                 OptionsOf options)
+SimNode::SimNode(const SimNodeDependencies& parts, NodeId id,
+                 const DiskOptions& disk, OptionsFactory options)
     : observer_of_(parts.observer_of),
-      options_(std::move(options)),
+      options_factory_(std::move(options)),
       machine_({parts.world, parts.network, parts.trace, parts.on_disk_event,
                 parts.before_disk_call},
                id, disk) {}
@@ -43,25 +43,25 @@ void SimNode::Boot() {
 
 void SimNode::StartProcess(env::Env* env) {
   const Incarnation boot = runtime().incarnation();
-  node::NodeOptions options = options_();
+  node::NodeOptions options = options_factory_();
   for (replica::ReplicaOptions& one : options.replicas) {
     one.replication.bootstrap = !bootstrapped_groups_.contains(one.group);
   }
-  for (auto* const replicas : {&options.replicas, &options.spares}) {
+  for (auto* const replicas : {&options.replicas, &options.joinable_replicas}) {
     for (replica::ReplicaOptions& one : *replicas) {
       // With ClusterSpec::upgrade, the first boot runs the old program, which
       // knows no newer log format.
       if (boot == Incarnation{1}) one.newest_format = one.initial_format;
-      one.keep_tombstones = keep_tombstones_.value_or(one.keep_tombstones);
+      one.keep_tombstones = tombstone_retention_.value_or(one.keep_tombstones);
     }
   }
-  if (options.shards.has_value()) {
-    options.shards->client.client.incarnation = boot;
-    options.shards->first_op = FirstOpOf(id(), boot);
+  if (options.shard_manager.has_value()) {
+    options.shard_manager->client.client.incarnation = boot;
+    options.shard_manager->first_op = FirstOpOf(id(), boot);
   }
-  if (options.transactions.has_value()) {
-    options.transactions->client.client.incarnation = boot;
-    options.transactions->first_op = FirstOpOf(id(), boot);
+  if (options.txn_resolver.has_value()) {
+    options.txn_resolver->client.client.incarnation = boot;
+    options.txn_resolver->first_op = FirstOpOf(id(), boot);
   }
   auto node = node::Node::Create(options, env, observer_of_);
   WR_CHECK_MSG(node.ok(), std::string(node.status().message()));
@@ -70,14 +70,14 @@ void SimNode::StartProcess(env::Env* env) {
 }
 
 void SimNode::KeepTombstonesFor(Nanos time) {
-  keep_tombstones_ = time;
+  tombstone_retention_ = time;
   if (!up()) return;
   const WorldScope scope(runtime().world(), id());
   for (const auto& replica : replicas()) replica->KeepTombstonesFor(time);
 }
 
 replica::ReplicaView SimNode::Inspect() const {
-  if (!replicas().empty()) return process().Inspect();
+  if (!replicas().empty()) return first_replica().Inspect();
   replica::ReplicaView none;
   none.id = id();
   return none;
@@ -100,7 +100,7 @@ bool SimNode::halted() const {
 void SimNode::NoteLosses(const replica::Replica& replica,
                          NodeCrashReport* report) {
   const replica::ReplicaView view = replica.Inspect();
-  if (view.durable != log_store::DurableMark{})
+  if (view.durable != log_store::DurablePoint{})
     bootstrapped_groups_.insert(replica.group());
   if (view.log_last.index > view.durable.log.index) {
     report->log_entries_lost += view.log_last.index - view.durable.log.index;
@@ -131,9 +131,10 @@ NodeCrashReport SimNode::Kill(CrashType death, const PowerLossChoice& choice) {
   NodeCrashReport losses;
   for (const auto& replica : replicas()) {
     NoteLosses(*replica, &losses);
-    left_.erase(replica->group());
+    left_groups_.erase(replica->group());
   }
-  for (const auto& replica : node_->closing()) NoteLosses(*replica, &losses);
+  for (const auto& replica : node_->closing_replicas())
+    NoteLosses(*replica, &losses);
   NodeCrashReport report =
       machine_.Kill(death, choice, [this] { node_.reset(); });
   report.log_entries_lost = losses.log_entries_lost;
@@ -142,7 +143,7 @@ NodeCrashReport SimNode::Kill(CrashType death, const PowerLossChoice& choice) {
 
 namespace {
 
-bool Decode(bool has_log, Slice stored, SimNode::StoredItem* item) {
+bool DecodeStoredItem(bool has_log, Slice stored, SimNode::StoredItem* item) {
   Slice value;
   std::string held;
   if (has_log) {
@@ -152,7 +153,7 @@ bool Decode(bool has_log, Slice stored, SimNode::StoredItem* item) {
     item->found = !decoded.tombstone;
     value = decoded.value;
   } else {
-    replication::Versioned decoded;
+    replication::VersionedValue decoded;
     if (!replica::DecodeVersioned(stored, &decoded)) return false;
     item->tag = decoded.version.op;
     item->found = !decoded.tombstone;
@@ -166,7 +167,7 @@ bool Decode(bool has_log, Slice stored, SimNode::StoredItem* item) {
 }  // namespace
 
 void SimNode::Dump(GroupId group, OnDumped on_done) {
-  replica::Replica* const replica = Find(group);
+  replica::Replica* const replica = FindReplica(group);
   WR_CHECK(replica != nullptr);
   runtime().Spawn("dump", [replica, on_done = std::move(on_done)] {
     std::vector<StoredItem> items;
@@ -175,7 +176,8 @@ void SimNode::Dump(GroupId group, OnDumped on_done) {
         replica->engine(), has_log, [&](Slice key, Slice stored) {
           StoredItem item;
           item.key = std::string(key);
-          if (Decode(has_log, stored, &item)) items.push_back(std::move(item));
+          if (DecodeStoredItem(has_log, stored, &item))
+            items.push_back(std::move(item));
         });
     on_done(std::move(items), std::move(audit));
   });

@@ -21,7 +21,7 @@
 
 namespace wringer::sim {
 
-struct SimNodeParts {
+struct SimNodeDependencies {
   World* world = nullptr;
   SimNetwork* network = nullptr;
   env::Trace* trace = nullptr;
@@ -34,10 +34,10 @@ struct SimNodeParts {
 class SimNode {
  public:
   // Returns the options that the node has at its first boot.
-  using OptionsOf = std::function<node::NodeOptions()>;
+  using OptionsFactory = std::function<node::NodeOptions()>;
 
-  SimNode(const SimNodeParts& parts, NodeId id, const DiskOptions& disk,
-          OptionsOf options);
+  SimNode(const SimNodeDependencies& parts, NodeId id, const DiskOptions& disk,
+          OptionsFactory options);
   ~SimNode();
   SimNode(const SimNode&) = delete;
   SimNode& operator=(const SimNode&) = delete;
@@ -62,14 +62,14 @@ class SimNode {
   bool Halted(GroupId group) const {
     return StateOf(group) == replica::ReplicaState::kHalted;
   }
-  // Returns process().Inspect(). If the node has no replica, returns the view
-  // of a booting replica. REQUIRES: up().
+  // Returns first_replica().Inspect(). If the node has no replica, returns the
+  // view of a booting replica. REQUIRES: up().
   replica::ReplicaView Inspect() const;
   // The replica of the node's first group. Without shards it is the only one.
   // REQUIRES: the node has not left all its groups.
-  replica::Replica& process() const { return *node_->replicas().front(); }
+  replica::Replica& first_replica() const { return *node_->replicas().front(); }
   // Returns null if the node is down or has no replica of `group`.
-  replica::Replica* Find(GroupId group) const {
+  replica::Replica* FindReplica(GroupId group) const {
     return up() ? node_->Find(group) : nullptr;
   }
   // The replicas, in the order of NodeOptions::replicas. REQUIRES: up().
@@ -79,18 +79,18 @@ class SimNode {
   // Whether the node has a replica of `group` or, if it is down, had one that
   // stored something.
   bool HostsReplica(GroupId group) const {
-    return up() ? Find(group) != nullptr
+    return up() ? FindReplica(group) != nullptr
                 : bootstrapped_groups_.contains(group) && !HasLeft(group);
   }
   // True if the node left the group, deleted its replica, and has not created a
   // new replica.
   bool HasLeft(GroupId group) const {
-    return left_.contains(group) && Find(group) == nullptr;
+    return left_groups_.contains(group) && FindReplica(group) == nullptr;
   }
   // Call this when the node has deleted its replica of `group`. A later replica
   // then starts as if it had lost its data, and does not bootstrap the group.
-  void NoteLeft(GroupId group) {
-    left_.insert(group);
+  void NoteLeftGroup(GroupId group) {
+    left_groups_.insert(group);
     bootstrapped_groups_.insert(group);
   }
   // From now on, an empty disk means that the replica has lost its data.
@@ -137,7 +137,7 @@ class SimNode {
  private:
   // Returns kBooting if the node is down or has no replica of `group`.
   replica::ReplicaState StateOf(GroupId group) const {
-    const replica::Replica* const replica = Find(group);
+    const replica::Replica* const replica = FindReplica(group);
     return replica == nullptr ? replica::ReplicaState::kBooting
                               : replica->Inspect().state;
   }
@@ -147,14 +147,14 @@ class SimNode {
   void NoteLosses(const replica::Replica& replica, NodeCrashReport* report);
 
   const std::function<replica::ReplicaObserver*(GroupId)> observer_of_;
-  OptionsOf options_;
+  OptionsFactory options_factory_;
   Machine machine_;
   // Groups whose replica has stored or promised something. A replica that dies
   // before that restarts as a new replica, because its empty disk does not mean
   // that data was lost.
   std::set<GroupId> bootstrapped_groups_;
-  std::set<GroupId> left_;
-  std::optional<Nanos> keep_tombstones_;        // unset: as the options say
+  std::set<GroupId> left_groups_;
+  std::optional<Nanos> tombstone_retention_;    // unset: as the options say
   std::map<GroupId, EngineWork> earlier_work_;  // of the dead incarnations
   Nanos booted_at_ = 0;
 

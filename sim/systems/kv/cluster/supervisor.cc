@@ -3,26 +3,28 @@
 namespace wringer::sim {
 
 void Supervisor::OnHalted(NodeId node) {
-  if (restart_delay_ == 0 || stopped_ || planned_.contains(node)) return;
+  if (restart_delay_ == 0 || stopped_ || pending_restarts_.contains(node))
+    return;
   Schedule(node);
 }
 
 void Supervisor::Stop() {
   stopped_ = true;
-  for (const auto& [node, event] : planned_) cluster_->world().Cancel(event);
-  planned_.clear();
+  for (const auto& [node, event] : pending_restarts_)
+    cluster_->world().Cancel(event);
+  pending_restarts_.clear();
 }
 
 void Supervisor::Schedule(NodeId node) {
   World& world = cluster_->world();
-  planned_[node] = world.Schedule({.at = world.now() + restart_delay_,
-                                   .kind = EventKind::kCluster,
-                                   .node = {},
-                                   .incarnation = {},
-                                   .op = node.value(),
-                                   .fn = &Supervisor::OnRestartTimer,
-                                   .object = this,
-                                   .arg = node.value()});
+  pending_restarts_[node] = world.Schedule({.at = world.now() + restart_delay_,
+                                            .kind = EventKind::kCluster,
+                                            .node = {},
+                                            .incarnation = {},
+                                            .op = node.value(),
+                                            .fn = &Supervisor::OnRestartTimer,
+                                            .object = this,
+                                            .arg = node.value()});
 }
 
 void Supervisor::OnRestartTimer(void* supervisor, std::uint64_t node) {
@@ -31,9 +33,9 @@ void Supervisor::OnRestartTimer(void* supervisor, std::uint64_t node) {
 }
 
 void Supervisor::Restart(NodeId node) {
-  planned_.erase(node);
+  pending_restarts_.erase(node);
   // A fault may have restarted the node meanwhile, or may keep it down.
-  if (!halted_(node)) return;
+  if (!is_halted_(node)) return;
   // A paused node cannot be stopped now; try again later.
   if (cluster_->Paused(node)) return Schedule(node);
   cluster_->Kill(node, CrashType::kProcess, {});

@@ -25,7 +25,9 @@ class Supervisor {
   // outlive the supervisor.
   Supervisor(Nanos after, FaultTarget* cluster,
              std::function<bool(NodeId node)> halted)
-      : restart_delay_(after), cluster_(cluster), halted_(std::move(halted)) {}
+      : restart_delay_(after),
+        cluster_(cluster),
+        is_halted_(std::move(halted)) {}
   ~Supervisor() { Stop(); }
   Supervisor(const Supervisor&) = delete;
   Supervisor& operator=(const Supervisor&) = delete;
@@ -41,9 +43,9 @@ class Supervisor {
 
   const Nanos restart_delay_;
   FaultTarget* const cluster_;
-  const std::function<bool(NodeId node)> halted_;
+  const std::function<bool(NodeId node)> is_halted_;
   bool stopped_ = false;
-  std::map<NodeId, EventId> planned_;
+  std::map<NodeId, EventId> pending_restarts_;
 };
 
 }  // namespace wringer::sim

@@ -28,7 +28,7 @@ failure_detector::DetectorOptions DetectorOptionsOf(const Scenario& scenario,
   failure_detector::DetectorOptions options = Kv(scenario).replication.detector;
   options.self = self;
   options.members = ReplicasOf(scenario);
-  options.random_key = RandomKey(seed, Purpose("detector"), self.value());
+  options.random_key = RandomKey(seed, PurposeId("detector"), self.value());
   return options;
 }
 
@@ -125,7 +125,7 @@ std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario) {
   return groups;
 }
 
-client::GroupNodes DirectoryOf(const Scenario& scenario) {
+client::GroupNodes DirectoryGroupOf(const Scenario& scenario) {
   std::vector<NodeId> nodes = NodesInterleavedByZone(scenario);
   nodes.resize(
       std::min<std::size_t>(Kv(scenario.cluster).copies, nodes.size()));
@@ -133,7 +133,7 @@ client::GroupNodes DirectoryOf(const Scenario& scenario) {
   return {kClusterGroup, std::move(nodes)};
 }
 
-shard::Table TableOf(const Scenario& scenario) {
+shard::Table InitialShardTable(const Scenario& scenario) {
   const ClusterSpec& cluster = scenario.cluster;
   const std::uint32_t groups = Kv(cluster).groups;
   if (groups == 1) return {};
@@ -149,7 +149,8 @@ shard::Table TableOf(const Scenario& scenario) {
   return *shard::Table::FromRows(std::move(rows), Kv(cluster).placement);
 }
 
-std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group) {
+std::vector<shard::KeyRange> KeyRangesOf(const shard::Table& table,
+                                         GroupId group) {
   std::vector<shard::KeyRange> keys;
   for (const shard::Row& row : table.rows()) {
     if (row.group == group) keys.push_back(row.keys);
@@ -173,17 +174,17 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.cluster = kClusterId;
   options.replication = ReplicationOptionsOf(scenario);
   options.replication.self = self;
-  options.replication.region = RegionOf(scenario.cluster, self);
+  options.replication.region_members = RegionOf(scenario.cluster, self);
   options.replication.bootstrap = bootstrap;
   options.replication.random_key =
-      RandomKey(seed, Purpose("replication"), self.value());
+      RandomKey(seed, PurposeId("replication"), self.value());
   options.log.directory = kLogDirectory;
   options.log.wal = Kv(scenario).wal;
   options.engine = EngineOptionsOf(Kv(scenario).storage, Kv(scenario).wal);
   options.engine.directory = kDataDirectory;
   // With a replicated log the engine needs no journal of its own.
   options.engine.journal = !DesignOf(scenario).facts().has_log;
-  options.scrub = Kv(scenario).storage.scrub;
+  options.scrub_bytes_per_second = Kv(scenario).storage.scrub;
   options.overload_protection = Kv(scenario).overload.protection;
   options.keep_log = Kv(scenario).replication.keep_log;
   options.keep_tombstones = Kv(scenario.cluster).keep_tombstones;
@@ -232,7 +233,7 @@ replica::ReplicaOptions NodeOptionsOf(const Scenario& scenario, NodeId self,
   options.group = group.group;
   options.replication.members = group.nodes;
   options.replication.random_key = RandomKey(
-      options.replication.random_key, Purpose("group"), group.group.value());
+      options.replication.random_key, PurposeId("group"), group.group.value());
   const std::string folder = absl::StrCat("/g", group.group.value());
   options.log.directory = folder + kLogDirectory;
   options.engine.directory = folder + kDataDirectory;
@@ -245,12 +246,12 @@ config_service::ConfigServiceOptions ConfigServiceOptionsOf(
   config_service::ConfigServiceOptions options;
   options.members = ReplicasOf(scenario);
   options.first_primary = spec.primary;
-  options.failover_after = FailoverTimeoutOf(scenario).wait;
-  options.all_copies = spec.ack == AckRule::kSync;
-  options.copies = spec.ack == AckRule::kSemiSync ? spec.k : 0;
-  options.unsynced = !OracleGuaranteesOf(scenario).synced ||
-                     spec.acked_by == AckedBy::kRemoteWrite;
-  options.automatic = spec.failover == FailoverRule::kFenced;
+  options.failover_after = FailoverTimeoutOf(scenario).duration;
+  options.requires_all_acks = spec.ack == AckRule::kSync;
+  options.required_backup_acks = spec.ack == AckRule::kSemiSync ? spec.k : 0;
+  options.acks_before_sync = !OracleGuaranteesOf(scenario).synced ||
+                             spec.acked_by == AckedBy::kRemoteWrite;
+  options.automatic_failover = spec.failover == FailoverRule::kFenced;
   options.lease = UsesLeaseReads(scenario) ? spec.lease : 0;
   options.shared_leases = replication::IsChain(spec.ship);
   options.heartbeat = spec.heartbeat;
@@ -267,13 +268,13 @@ client::ClientOptions ClientOptionsOf(
   options.nodes = ReplicasOf(scenario);
   options.read_routing =
       spec.route == ClientRoute::kLeader   ? client::ReadRouting::kLeader
-      : spec.route == ClientRoute::kSticky ? client::ReadRouting::kHome
-                                           : client::ReadRouting::kSpread;
+      : spec.route == ClientRoute::kSticky ? client::ReadRouting::kHomeNode
+                                           : client::ReadRouting::kRandomNode;
   options.leaderless = !capabilities.has_leader;
   options.lease_reader = capabilities.lease_reader;
-  options.sessions = capabilities.has_log;
+  options.uses_sessions = capabilities.has_log;
   // Opening a session is a write. The model's default level is enough for it.
-  options.register_level = capabilities.default_write;
+  options.session_open_level = capabilities.default_write_level;
   options.overload_protection = Kv(scenario).overload.protection;
   options.attempt_timeout = spec.timeout;
   options.max_attempts = spec.retries + 1;
@@ -291,7 +292,7 @@ wire::WriteLevel WriteLevelOf(const Scenario& scenario,
   const WriteLevelSpec& spec = scenario.workload.levels.write;
   switch (spec.kind) {
     case From::kDefault:
-      return capabilities.default_write;
+      return capabilities.default_write_level;
     case From::kMem:
       return {To::kMem, 0};
     case From::kOs:
@@ -307,7 +308,7 @@ wire::WriteLevel WriteLevelOf(const Scenario& scenario,
     case From::kAny:
       return {To::kAny, 0};
   }
-  return capabilities.default_write;
+  return capabilities.default_write_level;
 }
 
 wire::ReadLevel ReadLevelOf(const Scenario& scenario) {

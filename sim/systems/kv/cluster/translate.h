@@ -35,12 +35,13 @@ inline constexpr char kDataDirectory[] = "/data";
 std::vector<client::GroupNodes> GroupsOf(const Scenario& scenario);
 // Group 1, which holds the directory of shards. REQUIRES: there are several
 // groups.
-client::GroupNodes DirectoryOf(const Scenario& scenario);
+client::GroupNodes DirectoryGroupOf(const Scenario& scenario);
 // Returns the initial shard table, in which all shards have about the same
 // number of keys or slots.
-shard::Table TableOf(const Scenario& scenario);
+shard::Table InitialShardTable(const Scenario& scenario);
 // The keys of the shards that `group` owns.
-std::vector<shard::KeyRange> KeysOf(const shard::Table& table, GroupId group);
+std::vector<shard::KeyRange> KeyRangesOf(const shard::Table& table,
+                                         GroupId group);
 // True if a message may arrive twice in the scenario's network or under the
 // faults in `plan`. Only the faults that were really drawn count, so that a run
 // and its resolved scenario behave the same.

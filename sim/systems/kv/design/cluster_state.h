@@ -35,10 +35,11 @@ class ClusterState {
   // The replica votes only for candidates whose logs reach at least this
   // position; nullopt: it votes for no candidate. REQUIRES: StatusOf(replica)
   // != nullptr.
-  virtual std::optional<LogPosition> VotesFrom(NodeId replica) const = 0;
+  virtual std::optional<LogPosition> MinLogPositionForVote(
+      NodeId replica) const = 0;
   // The end of the durable part of the replica's log. REQUIRES:
   // StatusOf(replica) != nullptr.
-  virtual LogPosition DurableLog(NodeId replica) const = 0;
+  virtual LogPosition DurableLogEnd(NodeId replica) const = 0;
 
   // True if the other nodes must continue without `node`, for example because
   // it has failed permanently or has left the group.

@@ -10,7 +10,7 @@
 namespace wringer::sim {
 namespace {
 
-bool ClocksWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
+bool ClockDriftIsWithin(const Scenario& s, std::int64_t bound, FaultKind kind) {
   const auto within = [bound](std::int64_t low, std::int64_t high) {
     return low >= -bound && high <= bound;
   };
@@ -55,7 +55,7 @@ InputError WhyWritesNeedAll(const Scenario& s) {
   if (mix.has_transactions() && !others && s.workload.script.empty()) return {};
   const WriteLevelSpec& level = s.workload.levels.write;
   const bool counts_all = level.kind == WriteLevelSpec::Kind::kCount &&
-                          level.copies >= DesignOf(s).CopiesOfAKey(s);
+                          level.copies >= DesignOf(s).ReplicationFactor(s);
   if (!WritesWaitForAll(s) && !counts_all) return {};
   const std::string name =
       counts_all ? absl::StrCat("k(", level.copies, ")") : "all";
@@ -85,28 +85,28 @@ std::vector<NodeId> RegionOf(const ClusterSpec& cluster, NodeId node) {
 }
 
 bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind) {
-  return UsesLeaseReads(s) && ClocksWithin(s, bound, kind);
+  return UsesLeaseReads(s) && ClockDriftIsWithin(s, bound, kind);
 }
 
 Design::Expectations SelectExpectations(const StrictExpectations& rows,
                                         const Scenario& s, bool synced) {
-  const Expectation* row = rows.strong;
-  if (UsesLeaseReads(s)) row = rows.lease;
+  const Expectation* row = rows.strong_reads;
+  if (UsesLeaseReads(s)) row = rows.lease_reads;
   if (s.workload.levels.read.kind == ReadLevelSpec::Kind::kLeader) {
-    row = rows.leader;
+    row = rows.leader_reads;
   }
   if (synced) return {row};
-  if (row == rows.strong) return {rows.unsynced};
-  return {rows.unsynced, row};
+  if (row == rows.strong_reads) return {rows.unsynced_wal};
+  return {rows.unsynced_wal, row};
 }
 
-std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
-                              const ClusterState& state) {
+std::vector<NodeId> RemainingNodes(std::vector<NodeId> nodes,
+                                   const ClusterState& state) {
   std::erase_if(nodes, [&](NodeId node) { return state.IsLost(node); });
   return nodes;
 }
 
-std::optional<Waived> CorruptNodesWaiver(const ClusterState& state) {
+std::optional<DetailedWaiver> CorruptNodesWaiver(const ClusterState& state) {
   std::vector<NodeId> refused;
   for (const NodeId node : state.Replicas()) {
     if (state.HaltedOnCorruption(node)) refused.push_back(node);

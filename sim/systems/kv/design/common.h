@@ -55,10 +55,10 @@ bool LeasesHold(const Scenario& s, Ppm bound, FaultKind kind);
 // one for unsynced copies. SelectExpectations selects the rows that apply to a
 // scenario.
 struct StrictExpectations {
-  const Expectation* strong;
-  const Expectation* lease;   // reads under a lease
-  const Expectation* leader;  // reads at a leader that may be outdated
-  const Expectation* unsynced;
+  const Expectation* strong_reads;
+  const Expectation* lease_reads;   // reads under a lease
+  const Expectation* leader_reads;  // reads at a leader that may be outdated
+  const Expectation* unsynced_wal;
 };
 Design::Expectations SelectExpectations(const StrictExpectations& rows,
                                         const Scenario& s, bool synced);
@@ -70,18 +70,18 @@ inline std::size_t MajorityOf(const std::vector<NodeId>& nodes) {
 }
 // `nodes` without the lost ones. A node is lost if the others must continue
 // without it, for example because it has failed permanently.
-std::vector<NodeId> Remaining(std::vector<NodeId> nodes,
-                              const ClusterState& state);
+std::vector<NodeId> RemainingNodes(std::vector<NodeId> nodes,
+                                   const ClusterState& state);
 inline bool AnyLost(const std::vector<NodeId>& nodes,
                     const ClusterState& state) {
-  return Remaining(nodes, state).size() < nodes.size();
+  return RemainingNodes(nodes, state).size() < nodes.size();
 }
 // Names the nodes that do not boot because their files are damaged. Nullopt if
 // there are none.
-std::optional<Waived> CorruptNodesWaiver(const ClusterState& state);
+std::optional<DetailedWaiver> CorruptNodesWaiver(const ClusterState& state);
 // Returns `waiver`, with the parts joined as its detail.
 template <typename... Parts>
-Waived Waive(Waiver waiver, const Parts&... parts) {
+DetailedWaiver Waive(Waiver waiver, const Parts&... parts) {
   return {waiver, absl::StrCat(parts...)};
 }
 

@@ -34,7 +34,7 @@ struct DocValue;
 
 namespace wringer::sim {
 
-class Chooser;
+class RandomChooser;
 class ClusterState;
 struct CopyGuarantees;
 struct OracleGuarantees;
@@ -48,10 +48,10 @@ struct DesignFacts {
   // Another node can become the leader while the cluster runs.
   bool leader_changes;
   // Replicas elect their leader by votes.
-  bool votes;
+  bool has_elections;
   // Several groups of replicas can each keep a part of the keys.
   bool supports_sharding;
-  bool compare_and_set;
+  bool supports_cas;
   // `wringer deploy` can start its nodes as real processes.
   bool deployable;
 };
@@ -84,7 +84,7 @@ class Design {
   // ok().
   virtual InputError NeedsEveryNode(const Scenario& s) const = 0;
   // The number of nodes that store each key.
-  virtual std::uint32_t CopiesOfAKey(const Scenario& s) const = 0;
+  virtual std::uint32_t ReplicationFactor(const Scenario& s) const = 0;
   // The minimum number of nodes that have a write when it is acknowledged.
   virtual std::uint32_t CopiesWhenAcknowledged(const Scenario& /*s*/) const {
     return 1;
@@ -110,7 +110,7 @@ class Design {
   // scenario key that sets it. If responses take longer, the leader changes all
   // the time. 0: the model has no such timeout.
   struct LeaderTimeout {
-    Nanos wait = 0;
+    Nanos duration = 0;
     const char* key = "";
   };
   virtual LeaderTimeout LeaderTimeoutOf(const Scenario& /*s*/) const {
@@ -193,17 +193,17 @@ class Design {
   }
   // Why the remaining nodes cannot serve requests. Nullopt if they can, or if
   // the model always needs all nodes.
-  virtual std::optional<Waived> WhyNoService(const Scenario& /*s*/,
-                                             const ClusterState&) const {
+  virtual std::optional<DetailedWaiver> WhyNoService(
+      const Scenario& /*s*/, const ClusterState&) const {
     return std::nullopt;
   }
   // Why the remaining nodes need not recover. Nullopt if they must.
-  virtual std::optional<Waived> WhyNoRecovery(
+  virtual std::optional<DetailedWaiver> WhyNoRecovery(
       const Scenario& s, const ClusterState& state) const = 0;
   // Why the remaining nodes cannot answer reads at the model's default level,
   // even if they answer writes. Nullopt if they can.
-  virtual std::optional<Waived> WhyNoReads(const Scenario& /*s*/,
-                                           const ClusterState&) const {
+  virtual std::optional<DetailedWaiver> WhyNoReads(const Scenario& /*s*/,
+                                                   const ClusterState&) const {
     return std::nullopt;
   }
 
@@ -211,20 +211,20 @@ class Design {
 
   // Draws the model's own options. Called for every model, also for those that
   // the run does not use, so that the other draws stay the same.
-  virtual void DrawOptions(Chooser* /*draw*/, ReplicationSpec*) const {}
+  virtual void DrawOptions(RandomChooser* /*draw*/, ReplicationSpec*) const {}
   // Turns off options with which the model does not yet meet its guarantees.
   virtual void DisableUnsupportedOptions(ReplicationSpec*) const {}
   // Makes leases allow for clocks whose rates differ by up to `bound`.
   virtual void AllowForDrift(Ppm /*bound*/, ReplicationSpec*) const {}
   // Adapts cluster, options and load to the model. Draws no random values.
-  virtual void Fit(Scenario* s) const = 0;
+  virtual void AdaptScenario(Scenario* s) const = 0;
   // True if this operator command is valid in `s` and the design tolerates it.
   virtual bool AllowsCommand(const Scenario& /*s*/, const FaultSpec&) const {
     return false;
   }
   // Adapts the options to the planned operator commands. If `beyond` is true,
   // the swarm may plan faults that the design need not survive.
-  virtual void FitCommands(bool /*beyond*/, Scenario*) const {}
+  virtual void AdaptToCommands(bool /*beyond*/, Scenario*) const {}
   // True if an acknowledged write may exist on only one disk, so the swarm must
   // not damage disks. `others` is true if the run has other faults too.
   virtual bool MayHaveSingleCopy(const Scenario& /*s*/, bool /*others*/) const {

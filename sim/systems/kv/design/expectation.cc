@@ -13,17 +13,18 @@ std::string ExpectationNames(const Scenario& scenario) {
   return text;
 }
 
-std::uint8_t MayViolate(const Scenario& scenario,
-                        const std::vector<FaultKind>& kinds) {
+std::uint8_t AllowedViolations(const Scenario& scenario,
+                               const std::vector<FaultKind>& kinds) {
   std::uint8_t allowed = kNothing;
   for (const Expectation* row : DesignOf(scenario).ExpectationsOf(scenario)) {
-    allowed |= row->allowed[std::size_t(FaultClass::kNone)];
+    allowed |= row->allowed_violations[std::size_t(FaultClass::kNone)];
     for (const FaultKind kind : kinds) {
-      const FaultClass fault_class = InfoOf(kind).breaks;
+      const FaultClass fault_class = InfoOf(kind).fault_class;
       const bool withstood = fault_class == FaultClass::kClocks &&
-                             row->withstands != nullptr &&
-                             row->withstands(scenario, kind);
-      if (!withstood) allowed |= row->allowed[std::size_t(fault_class)];
+                             row->tolerates_clock_fault != nullptr &&
+                             row->tolerates_clock_fault(scenario, kind);
+      if (!withstood)
+        allowed |= row->allowed_violations[std::size_t(fault_class)];
     }
   }
   return allowed;

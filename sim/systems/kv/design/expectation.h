@@ -24,12 +24,13 @@ inline constexpr std::size_t kFaultClassCount =
     std::size_t(FaultClass::kConfig) + 1;
 
 struct Expectation {
-  const char* design;                                  // "raft, lease reads"
-  std::array<std::uint8_t, kFaultClassCount> allowed;  // bits of Guarantee
+  const char* design;  // "raft, lease reads"
+  // Bits of Guarantee.
+  std::array<std::uint8_t, kFaultClassCount> allowed_violations;
   // Returns true for a fault kind of the class kClocks that this design
   // tolerates despite the cell. Null: the cell applies to all kinds of the
   // class.
-  bool (*withstands)(const Scenario&, FaultKind) = nullptr;
+  bool (*tolerates_clock_fault)(const Scenario&, FaultKind) = nullptr;
 };
 
 // The names of the rows that apply to a scenario. Several rows apply if it
@@ -38,8 +39,8 @@ std::string ExpectationNames(const Scenario& scenario);
 
 // What may be violated in a run of `scenario` in which faults of these kinds
 // may happen: the union over the rows that apply.
-std::uint8_t MayViolate(const Scenario& scenario,
-                        const std::vector<FaultKind>& kinds);
+std::uint8_t AllowedViolations(const Scenario& scenario,
+                               const std::vector<FaultKind>& kinds);
 
 }  // namespace wringer::sim
 

@@ -27,10 +27,10 @@ class InSyncClusterState final : public ClusterState {
   const replication::Status* StatusOf(NodeId node) const override {
     return IsLost(node) ? nullptr : &status_;
   }
-  std::optional<LogPosition> VotesFrom(NodeId) const override {
+  std::optional<LogPosition> MinLogPositionForVote(NodeId) const override {
     return LogPosition();
   }
-  LogPosition DurableLog(NodeId) const override { return {}; }
+  LogPosition DurableLogEnd(NodeId) const override { return {}; }
   bool IsLost(NodeId node) const override { return node.value() <= lost_; }
   bool HaltedOnCorruption(NodeId) const override { return false; }
   const char* DescribeLoss() const override { return " failed"; }
@@ -45,13 +45,13 @@ class InSyncClusterState final : public ClusterState {
 // For models without a log: how many nodes can fail while new writes still
 // succeed. Design::ToleratesLostNodes is too strict for this, because it also
 // requires that a copy of each earlier write remains.
-std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
+std::uint32_t FailuresToleratedByWrites(const Scenario& scenario) {
   const Design& design = DesignOf(scenario);
   const CopyGuarantees copies = design.GuaranteesOfCopies(scenario);
   if (copies.leaders_by_region) return 0;
-  const std::uint32_t owners = design.CopiesOfAKey(scenario);
+  const std::uint32_t owners = design.ReplicationFactor(scenario);
   const bool any_node =
-      copies.hints_count ||
+      copies.hints_count_as_copies ||
       scenario.workload.levels.write.kind == WriteLevelSpec::Kind::kAny;
   const std::uint32_t spare = (any_node ? scenario.cluster.nodes : owners) -
                               design.CopiesWhenAcknowledged(scenario);
@@ -64,7 +64,7 @@ std::uint32_t NodesThatNoWriteNeeds(const Scenario& scenario) {
 
 std::uint32_t ToleratedNodeFailures(const Scenario& scenario) {
   if (!DesignOf(scenario).facts().has_log) {
-    return NodesThatNoWriteNeeds(scenario);
+    return FailuresToleratedByWrites(scenario);
   }
   const std::uint32_t nodes = Kv(scenario.cluster).groups > 1
                                   ? Kv(scenario.cluster).copies

@@ -26,9 +26,9 @@ constexpr DesignFacts kPrimaryBackupFacts = {
     .has_log = true,
     .has_leader = true,
     .leader_changes = true,
-    .votes = false,
+    .has_elections = false,
     .supports_sharding = false,
-    .compare_and_set = true,
+    .supports_cas = true,
     .deployable = false,
 };
 
@@ -161,7 +161,7 @@ void CheckChain(const Scenario& s, DiagnosticsByPath* diagnostics) {
 void CheckTimeouts(const Scenario& s, bool has_leases,
                    DiagnosticsByPath* diagnostics) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
-  const Nanos timeout = FailoverTimeoutOf(s).wait;
+  const Nanos timeout = FailoverTimeoutOf(s).duration;
   const Slice key = FailoverTimeoutOf(s).key;
   const std::string own_key = absl::StrCat(kKeyPrefix, "failover_timeout");
   if (timeout != pb.failover_timeout && diagnostics->IsWritten(own_key) &&
@@ -243,7 +243,7 @@ bool CopiesAreSynced(const Scenario& s) {
 bool HasCommand(const Scenario& s, std::optional<ConfigAction> action = {}) {
   return absl::c_any_of(s.faults.timeline, [&](const FaultSpec& fault) {
     return fault.kind == FaultKind::kConfig &&
-           (!action || fault.config == *action);
+           (!action || fault.config_action == *action);
   });
 }
 
@@ -256,10 +256,10 @@ Design::Expectations SemiSyncExpectations(const Scenario& s) {
     if (CopiesAreSynced(s)) return {&kSemiBeforeAck};
     return {&kUnsyncedCopies, &kSemiBeforeAck};
   }
-  return SelectExpectations({.strong = &kSemiBlocking,
-                             .lease = &kSemiLease,
-                             .leader = &kSemiLeaderReads,
-                             .unsynced = &kUnsyncedCopies},
+  return SelectExpectations({.strong_reads = &kSemiBlocking,
+                             .lease_reads = &kSemiLease,
+                             .leader_reads = &kSemiLeaderReads,
+                             .unsynced_wal = &kUnsyncedCopies},
                             s, CopiesAreSynced(s));
 }
 
@@ -274,10 +274,10 @@ Design::Expectations SyncExpectations(const Scenario& s) {
   }
   const bool unfenced = IsUnfenced(s);
   return SelectExpectations(
-      {.strong = unfenced ? &kSyncUnfenced : &kSyncFenced,
-       .lease = unfenced ? &kSyncUnfenced : &kSyncLease,
-       .leader = unfenced ? &kSyncUnfenced : &kSyncLeaderReads,
-       .unsynced = &kUnsyncedCopies},
+      {.strong_reads = unfenced ? &kSyncUnfenced : &kSyncFenced,
+       .lease_reads = unfenced ? &kSyncUnfenced : &kSyncLease,
+       .leader_reads = unfenced ? &kSyncUnfenced : &kSyncLeaderReads,
+       .unsynced_wal = &kUnsyncedCopies},
       s, CopiesAreSynced(s));
 }
 
@@ -287,8 +287,8 @@ Design::Expectations SyncExpectations(const Scenario& s) {
 // if it can. If `forgetful` is true, a member also counts as lost if it runs
 // but may not vote because it lost data. WhyNoService passes false, because the
 // current primary can serve without the votes of such members.
-std::optional<Waived> WhyNoPrimaryAppointed(const ClusterState& state,
-                                            bool forgetful) {
+std::optional<DetailedWaiver> WhyNoPrimaryAppointed(const ClusterState& state,
+                                                    bool forgetful) {
   const std::vector<NodeId> members = state.ConfigGroup();
   std::vector<NodeId> lost = members;
   std::erase_if(lost, [&](NodeId node) {
@@ -305,8 +305,8 @@ std::optional<Waived> WhyNoPrimaryAppointed(const ClusterState& state,
 
 // Explains why no replica can become primary, or returns nullopt if one can. A
 // new primary must be in sync and have all acknowledged writes.
-std::optional<Waived> WhyNoInSyncReplica(const Scenario& s,
-                                         const ClusterState& state) {
+std::optional<DetailedWaiver> WhyNoInSyncReplica(const Scenario& s,
+                                                 const ClusterState& state) {
   const PrimaryBackupOptions& pb = OptionsOf(s);
   // The config service notices that a replica's log has become shorter, even if
   // the replica does not. If the design syncs its copies, the service does not
@@ -325,7 +325,7 @@ std::optional<Waived> WhyNoInSyncReplica(const Scenario& s,
     if (state.IsLost(node) || (status != nullptr && lost_data(node, *status))) {
       lost.push_back(node);
     } else if (status != nullptr) {
-      best = std::max(best, state.DurableLog(node));
+      best = std::max(best, state.DurableLogEnd(node));
     }
   }
   if (lost.empty()) return std::nullopt;
@@ -338,7 +338,7 @@ std::optional<Waived> WhyNoInSyncReplica(const Scenario& s,
                  ", so the in-sync replicas (", NodeNames(view.in_sync),
                  ") may lack acknowledged writes");
   }
-  if (counts && best < view.floor) {
+  if (counts && best < view.min_primary_log) {
     return Waive(Waiver::kNoCopy, NodeNames(lost), state.DescribeLoss(),
                  ", and no other in-sync replica has all entries that the last "
                  "primary started with");
@@ -347,11 +347,11 @@ std::optional<Waived> WhyNoInSyncReplica(const Scenario& s,
 }
 
 // Explains why writes may wait forever for backups although there is a primary.
-std::optional<Waived> WhyWritesWait(const PrimaryBackupOptions& pb,
-                                    const ClusterState& state) {
+std::optional<DetailedWaiver> WhyWritesWait(const PrimaryBackupOptions& pb,
+                                            const ClusterState& state) {
   const replication::ClusterView* view = state.ConfigView();
   if (view == nullptr || pb.degrade != DegradeRule::kBlock) return std::nullopt;
-  const std::size_t left = Remaining(state.Replicas(), state).size();
+  const std::size_t left = RemainingNodes(state.Replicas(), state).size();
   if (pb.ack == AckRule::kSemiSync && left <= pb.k &&
       left < state.Replicas().size()) {
     return Waive(Waiver::kNeedsNodes, "writes wait for ",
@@ -370,8 +370,8 @@ std::optional<Waived> WhyWritesWait(const PrimaryBackupOptions& pb,
 }
 
 // A replica that knows that it has lost data never makes itself primary.
-std::optional<Waived> WhyNoSelfPromotion(const ClusterState& state) {
-  for (const NodeId node : Remaining(state.Replicas(), state)) {
+std::optional<DetailedWaiver> WhyNoSelfPromotion(const ClusterState& state) {
+  for (const NodeId node : RemainingNodes(state.Replicas(), state)) {
     const replication::Status* status = state.StatusOf(node);
     if (status == nullptr || !status->lost_data) return std::nullopt;
   }
@@ -382,10 +382,10 @@ std::optional<Waived> WhyNoSelfPromotion(const ClusterState& state) {
 // Explains why there is no primary and none will come, or returns nullopt. With
 // failover "scripted" or "none", only an operator replaces the primary.
 // REQUIRES: the failover is not fenced.
-std::optional<Waived> WhyNoPrimary(const PrimaryBackupOptions& pb,
-                                   const ClusterState& state) {
+std::optional<DetailedWaiver> WhyNoPrimary(const PrimaryBackupOptions& pb,
+                                           const ClusterState& state) {
   if (pb.failover == FailoverRule::kUnfenced) return WhyNoSelfPromotion(state);
-  for (const NodeId node : Remaining(state.Replicas(), state)) {
+  for (const NodeId node : RemainingNodes(state.Replicas(), state)) {
     const replication::Status* status = state.StatusOf(node);
     if (status == nullptr || status->role == replication::Role::kLeader) {
       return std::nullopt;
@@ -452,7 +452,7 @@ class PrimaryBackup final : public Design {
     return FailoverTimeoutOf(s);
   }
 
-  std::uint32_t CopiesOfAKey(const Scenario& s) const override {
+  std::uint32_t ReplicationFactor(const Scenario& s) const override {
     return s.cluster.nodes;
   }
 
@@ -494,7 +494,8 @@ class PrimaryBackup final : public Design {
     if (command.kind != FaultKind::kConfig) {
       return Design::CheckCommand(s, command, path, diagnostics);
     }
-    if (command.config != ConfigAction::kGrant || UsesConfigEpochs(s)) return;
+    if (command.config_action != ConfigAction::kGrant || UsesConfigEpochs(s))
+      return;
     diagnostics->Error(
         path + ".action",
         absl::StrCat("with failover = \"", NameOf(OptionsOf(s).failover),
@@ -549,7 +550,7 @@ class PrimaryBackup final : public Design {
     const PrimaryBackupOptions& pb = OptionsOf(s);
     // A primary whose disk hangs gives up its leadership after ten timeouts.
     return (stalls ? 10 * pb.failover_timeout : 0) +
-           2 * (FailoverTimeoutOf(s).wait + pb.lease + pb.degrade_after);
+           2 * (FailoverTimeoutOf(s).duration + pb.lease + pb.degrade_after);
   }
 
   bool CanServe(const Scenario& s, const ClusterState& state,
@@ -560,15 +561,15 @@ class PrimaryBackup final : public Design {
   // The design does not guarantee progress with one-way links.
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
 
-  std::optional<Waived> WhyNoService(const Scenario& s,
-                                     const ClusterState& state) const override {
+  std::optional<DetailedWaiver> WhyNoService(
+      const Scenario& s, const ClusterState& state) const override {
     if (!IsFenced(s)) return std::nullopt;
     auto why = WhyNoPrimaryAppointed(state, /*forgetful=*/false);
     if (why || state.ConfigView() == nullptr) return why;
     return WhyNoInSyncReplica(s, state);
   }
 
-  std::optional<Waived> WhyNoRecovery(
+  std::optional<DetailedWaiver> WhyNoRecovery(
       const Scenario& s, const ClusterState& state) const override {
     if (IsFenced(s)) {
       auto why = WhyNoPrimaryAppointed(state, /*forgetful=*/true);
@@ -579,8 +580,8 @@ class PrimaryBackup final : public Design {
     return why ? why : CorruptNodesWaiver(state);
   }
 
-  std::optional<Waived> WhyNoReads(const Scenario& s,
-                                   const ClusterState& state) const override {
+  std::optional<DetailedWaiver> WhyNoReads(
+      const Scenario& s, const ClusterState& state) const override {
     const replication::ClusterView* view = state.ConfigView();
     if (view == nullptr || OptionsOf(s).degrade == DegradeRule::kShrink)
       return std::nullopt;
@@ -594,7 +595,8 @@ class PrimaryBackup final : public Design {
 
   // ---- the swarm ----
 
-  void DrawOptions(Chooser* draw, ReplicationSpec* replication) const override;
+  void DrawOptions(RandomChooser* draw,
+                   ReplicationSpec* replication) const override;
 
   // The swarm avoids scripted failover. With it, no new primary is appointed
   // automatically, and the backups of a restarted primary are not brought in
@@ -609,7 +611,7 @@ class PrimaryBackup final : public Design {
     allowed = std::max(allowed, bound);
   }
 
-  void Fit(Scenario* s) const override;
+  void AdaptScenario(Scenario* s) const override;
 
   // An operator may appoint a new primary only if that is safe: the config
   // service fences the old one, and ack = "sync" ensures that every in-sync
@@ -703,10 +705,10 @@ OracleGuarantees PrimaryBackup::GuaranteesForOracles(const Scenario& s) const {
   return {.synced = synced,
           .applied_is_final = is_final,
           .in_sync_holds_all = synced && is_final && pb.ack == AckRule::kSync,
-          .state_advances = false,  // a backup that diverged is rebuilt
+          .state_is_monotonic = false,  // a backup that diverged is rebuilt
           .one_leader = !unfenced,
           .stores_term_first = false,
-          .leases = PrimaryLeasesHold(s),
+          .uses_leases = PrimaryLeasesHold(s),
           .drift_bound = pb.drift_bound,
           .shared_leases = replication::IsChain(pb.ship)};
 }
@@ -716,10 +718,11 @@ bool PrimaryBackup::CanServe(const Scenario& s, const ClusterState& state,
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const auto* const view = UsesConfigService(pb) ? state.ConfigView() : nullptr;
   const std::vector<NodeId> service = ConfigNodesOf(s);
-  const bool grants = view != nullptr &&
-                      Remaining(service, state).size() >= MajorityOf(service) &&
-                      !WhyNoPrimaryAppointed(state, /*forgetful=*/true);
-  const std::vector<NodeId> live = Remaining(state.Replicas(), state);
+  const bool grants =
+      view != nullptr &&
+      RemainingNodes(service, state).size() >= MajorityOf(service) &&
+      !WhyNoPrimaryAppointed(state, /*forgetful=*/true);
+  const std::vector<NodeId> live = RemainingNodes(state.Replicas(), state);
   const bool has_primary = absl::c_any_of(live, [&](NodeId node) {
     return state.StatusOf(node)->role == replication::Role::kLeader &&
            (view == nullptr || view->primary == node);
@@ -747,7 +750,7 @@ bool PrimaryBackup::CanServe(const Scenario& s, const ClusterState& state,
   if (all_respond && pb.degrade == DegradeRule::kShrink) return true;
   // Only the service adds replicas to the in-sync set.
   const std::size_t copies =
-      grants ? live.size() : Remaining(in_sync, state).size();
+      grants ? live.size() : RemainingNodes(in_sync, state).size();
   // A synchronous primary that may not shrink never responds alone.
   const bool sync = pb.ack == AckRule::kSync;
   if (copies < (sync ? std::min(2u, s.cluster.nodes) : pb.k + 1)) return false;
@@ -763,7 +766,7 @@ bool PrimaryBackup::ToleratesLostNodes(const Scenario& s,
   const PrimaryBackupOptions& pb = OptionsOf(s);
   const replication::ClusterView* view = state.ConfigView();
   if (!IsFenced(s) || view == nullptr || WritesWaitForAll(s)) return false;
-  const std::size_t left = Remaining(state.Replicas(), state).size();
+  const std::size_t left = RemainingNodes(state.Replicas(), state).size();
   if (pb.ack == AckRule::kSync && pb.degrade == DegradeRule::kBlock) {
     // Writes wait for every in-sync replica, and any other replica may be about
     // to join them. So no replica may be lost.
@@ -772,33 +775,33 @@ bool PrimaryBackup::ToleratesLostNodes(const Scenario& s,
   const WriteLevelSpec& level = s.workload.levels.write;
   std::size_t copies =
       level.kind == WriteLevelSpec::Kind::kCount ? level.copies : 1;
-  const std::vector<NodeId> in_sync = Remaining(view->in_sync, state);
+  const std::vector<NodeId> in_sync = RemainingNodes(view->in_sync, state);
   if (pb.ack == AckRule::kSemiSync) {
     copies = std::max(copies, std::size_t{pb.k} + 1);
     const std::size_t asked =
         view->in_sync.size() - std::min<std::size_t>(pb.k, in_sync.size());
     const bool has_floor = absl::c_any_of(in_sync, [&](NodeId node) {
       return state.StatusOf(node) != nullptr &&
-             state.DurableLog(node) >= view->floor;
+             state.DurableLogEnd(node) >= view->min_primary_log;
     });
     if (in_sync.size() < asked || !has_floor) return false;
   }
   return !in_sync.empty() && left >= copies;
 }
 
-void PrimaryBackup::DrawOptions(Chooser* draw,
+void PrimaryBackup::DrawOptions(RandomChooser* draw,
                                 ReplicationSpec* replication) const {
   PrimaryBackupOptions* pb = &replication->primary_backup;
   constexpr AckRule kAcks[] = {AckRule::kSync,     AckRule::kSync,
                                AckRule::kSync,     AckRule::kSemiSync,
                                AckRule::kSemiSync, AckRule::kAsync};
   pb->ack = draw->Of(kAcks);
-  pb->k = draw->Count(1, 3);
+  pb->k = draw->CountBetween(1, 3);
   constexpr AckedBy kBy[] = {AckedBy::kRemoteSync, AckedBy::kRemoteSync,
                              AckedBy::kRemoteApply, AckedBy::kRemoteWrite};
   pb->acked_by = draw->Of(kBy);
   pb->visible =
-      draw->Percent(85) ? Visibility::kAfterAck : Visibility::kBeforeAck;
+      draw->PercentChance(85) ? Visibility::kAfterAck : Visibility::kBeforeAck;
   constexpr DegradeRule kDegrade[] = {DegradeRule::kBlock, DegradeRule::kBlock,
                                       DegradeRule::kShrink,
                                       DegradeRule::kAsync};
@@ -814,13 +817,14 @@ void PrimaryBackup::DrawOptions(Chooser* draw,
   pb->max_batch = draw->PowerOfTwoMultiple(1 * kKiB, 64 * kKiB);
   constexpr std::uint32_t kInflight[] = {1, 2, 4, 16};
   pb->max_inflight = draw->Of(kInflight);
-  pb->ship = draw->Percent(25) ? ShipTopology::kRelay : ShipTopology::kStar;
+  pb->ship =
+      draw->PercentChance(25) ? ShipTopology::kRelay : ShipTopology::kStar;
   const ShipTopology chain =
-      draw->Percent(50) ? ShipTopology::kChain : ShipTopology::kCraq;
-  if (draw->Percent(25)) pb->ship = chain;
+      draw->PercentChance(50) ? ShipTopology::kChain : ShipTopology::kCraq;
+  if (draw->PercentChance(25)) pb->ship = chain;
 }
 
-void PrimaryBackup::Fit(Scenario* s) const {
+void PrimaryBackup::AdaptScenario(Scenario* s) const {
   PrimaryBackupOptions& pb = Kv(*s).replication.primary_backup;
   if (replication::IsChain(pb.ship)) {
     pb.ack = AckRule::kSync;

@@ -31,9 +31,9 @@ constexpr DesignFacts kQuorumFacts = {
     .has_log = false,
     .has_leader = false,
     .leader_changes = false,
-    .votes = false,
+    .has_elections = false,
     .supports_sharding = false,
-    .compare_and_set = false,
+    .supports_cas = false,
     .deployable = true,
 };
 
@@ -74,7 +74,7 @@ constexpr Expectation kQuorumAbdUnsynced = {"quorum, ABD, unsynced WAL",
 // clang-format on
 
 // The number of copies that a write waits for, according to its level.
-std::uint32_t CopiesOfAWrite(const Scenario& s) {
+std::uint32_t WriteQuorumSize(const Scenario& s) {
   using Kind = WriteLevelSpec::Kind;
   const WriteLevelSpec& level = s.workload.levels.write;
   switch (level.kind) {
@@ -92,12 +92,12 @@ std::uint32_t CopiesOfAWrite(const Scenario& s) {
 
 // True if it can happen that none of the nodes that a read asks has the last
 // write.
-bool QuorumsMayMiss(const Scenario& s) {
+bool QuorumsMayNotOverlap(const Scenario& s) {
   const QuorumOptions& q = Kv(s).replication.quorum;
   if (q.scope == QuorumScope::kRegion) return true;
   const std::uint32_t asked =
       s.workload.levels.read.kind == ReadLevelSpec::Kind::kLocal ? 1 : q.r;
-  return asked + CopiesOfAWrite(s) <= q.n;
+  return asked + WriteQuorumSize(s) <= q.n;
 }
 
 // True if every wall clock shows the true time unless a fault changes it.
@@ -108,15 +108,15 @@ bool ClocksAreAccurate(const Scenario& s) {
   return zero(s.clocks.offset) && zero(s.clocks.drift);
 }
 
-bool IsWeak(const Scenario& s) {
+bool UsesWeakQuorums(const Scenario& s) {
   const QuorumOptions& q = Kv(s).replication.quorum;
-  return q.scope == QuorumScope::kRegion || q.r + CopiesOfAWrite(s) <= q.n;
+  return q.scope == QuorumScope::kRegion || q.r + WriteQuorumSize(s) <= q.n;
 }
 
 const Expectation& ExpectationOf(const Scenario& s) {
   const QuorumOptions& q = Kv(s).replication.quorum;
   const bool synced = SyncsBeforeAck(Kv(s).wal);
-  const bool weak = IsWeak(s);
+  const bool weak = UsesWeakQuorums(s);
   // The node that assigns a version may not have seen the previous version. If
   // its clock is behind, the later write loses. This can happen without a
   // fault.
@@ -209,7 +209,8 @@ InputError CheckStrongReads(const QuorumOptions& q) {
 
 // Scales a quorum of `x` out of `n` owners to `fewer` owners. The smallest
 // majority remains the smallest majority; other sizes are rounded down.
-std::uint32_t Scaled(std::uint32_t x, std::uint32_t n, std::uint32_t fewer) {
+std::uint32_t ScaleQuorum(std::uint32_t x, std::uint32_t n,
+                          std::uint32_t fewer) {
   if (x == n / 2 + 1) return fewer / 2 + 1;
   return std::max(1u, x * fewer / n);
 }
@@ -220,14 +221,14 @@ bool HasQuorums(const Scenario& s, const std::vector<NodeId>& nodes,
                 std::size_t owners, const ClusterState& state,
                 std::optional<ReadLevelSpec::Kind> read) {
   const QuorumOptions& q = Kv(s).replication.quorum;
-  const std::size_t live = Remaining(nodes, state).size();
+  const std::size_t live = RemainingNodes(nodes, state).size();
   const std::size_t left = owners - std::min(owners, nodes.size() - live);
   // One node can keep the hints for all owners. It stores each only once that
   // owner has not responded in time.
   const bool hints_count = (q.sloppy || s.workload.levels.write.kind ==
                                             WriteLevelSpec::Kind::kAny) &&
                            q.hints && s.workload.timeout > q.request_timeout;
-  if (hints_count ? live == 0 : left < CopiesOfAWrite(s)) return false;
+  if (hints_count ? live == 0 : left < WriteQuorumSize(s)) return false;
   if (DesignOf(s).GuaranteesOfCopies(s).WritesReadFirst() && left < q.r) {
     return false;
   }
@@ -287,13 +288,13 @@ class Quorum final : public Design {
   InputError SinglePointOfFailure(const Scenario& s,
                                   bool reads) const override {
     const QuorumOptions& q = Kv(s).replication.quorum;
-    if (!reads && CopiesOfAWrite(s) < q.n && q.r >= q.n &&
+    if (!reads && WriteQuorumSize(s) < q.n && q.r >= q.n &&
         GuaranteesOfCopies(s).WritesReadFirst()) {
       return {absl::StrCat("writes first read from all ", q.n,
                            " replicas of a key"),
               "a smaller replication.quorum.r tolerates a failed replica"};
     }
-    if ((reads ? q.r : CopiesOfAWrite(s)) < q.n) return {};
+    if ((reads ? q.r : WriteQuorumSize(s)) < q.n) return {};
     if (!reads && q.w < q.n) return WhyWritesNeedAll(s);
     return {absl::StrCat(reads ? "reads wait for" : "writes wait for", " all ",
                          q.n, " replicas of a key"),
@@ -301,16 +302,16 @@ class Quorum final : public Design {
                          " tolerates a failed replica")};
   }
 
-  std::uint32_t CopiesOfAKey(const Scenario& s) const override {
+  std::uint32_t ReplicationFactor(const Scenario& s) const override {
     return Kv(s).replication.quorum.n;
   }
 
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
-    return CopiesOfAWrite(s);
+    return WriteQuorumSize(s);
   }
 
   bool ReadsMayMissWrites(const Scenario& s) const override {
-    return QuorumsMayMiss(s);
+    return QuorumsMayNotOverlap(s);
   }
 
   bool PutsMayExpire(const Scenario& s) const override {
@@ -380,13 +381,13 @@ class Quorum final : public Design {
             .r = s.workload.levels.read.kind == ReadLevelSpec::Kind::kLocal
                      ? 1
                      : q.r,
-            .hints_count = q.sloppy,
+            .hints_count_as_copies = q.sloppy,
             .hint_ttl = q.hint_ttl,
             .synced = SyncsBeforeAck(Kv(s).wal),
             .clock_versions = q.versions != VersionScheme::kAbd,
             .leaders_by_region = q.scope == QuorumScope::kRegion,
-            .keeps_concurrent = q.versions == VersionScheme::kKeep ||
-                                q.versions == VersionScheme::kMerge};
+            .keeps_siblings = q.versions == VersionScheme::kKeepSiblings ||
+                              q.versions == VersionScheme::kMergeCrdts};
   }
 
   Expectations ExpectationsOf(const Scenario& s) const override {
@@ -416,7 +417,7 @@ class Quorum final : public Design {
     if (q.scope != QuorumScope::kRegion) {
       return HasQuorums(s, state.Replicas(), q.n, state, read);
     }
-    const std::vector<NodeId> live = Remaining(state.Replicas(), state);
+    const std::vector<NodeId> live = RemainingNodes(state.Replicas(), state);
     return !live.empty() && absl::c_all_of(live, [&](NodeId node) {
       const std::vector<NodeId> region = RegionOf(s.cluster, node);
       return HasQuorums(s, region, region.size(), state, read);
@@ -438,19 +439,21 @@ class Quorum final : public Design {
     const std::uint32_t copies =
         level.kind == WriteLevelSpec::Kind::kCount ? level.copies : q.w;
     const std::uint32_t asked = std::max({q.w, q.r, copies});
-    const std::size_t lost =
-        state.Replicas().size() - Remaining(state.Replicas(), state).size();
+    const std::size_t lost = state.Replicas().size() -
+                             RemainingNodes(state.Replicas(), state).size();
     return lost + asked <= q.n && lost < copies;
   }
 
-  bool HasWeakQuorums(const Scenario& s) const override { return IsWeak(s); }
+  bool HasWeakQuorums(const Scenario& s) const override {
+    return UsesWeakQuorums(s);
+  }
   bool WithstandsOneWayLinks(const Scenario&) const override { return true; }
 
   // A node that has lost its data does not help others to rebuild theirs. So
   // several such nodes may wait for each other forever.
-  std::optional<Waived> WhyNoService(const Scenario&,
-                                     const ClusterState& state) const override {
-    std::vector<NodeId> waiting = Remaining(state.Replicas(), state);
+  std::optional<DetailedWaiver> WhyNoService(
+      const Scenario&, const ClusterState& state) const override {
+    std::vector<NodeId> waiting = RemainingNodes(state.Replicas(), state);
     std::erase_if(waiting, [&](NodeId node) {
       return state.StatusOf(node) == nullptr ||
              !state.StatusOf(node)->lost_data;
@@ -463,7 +466,7 @@ class Quorum final : public Design {
 
   // Only anti-entropy reaches every key: hints can be lost, and a read repairs
   // only the key that it reads.
-  std::optional<Waived> WhyNoRecovery(
+  std::optional<DetailedWaiver> WhyNoRecovery(
       const Scenario& s, const ClusterState& state) const override {
     if (auto waived = WhyNoService(s, state)) return waived;
     if (auto waived = CorruptNodesWaiver(state)) return waived;
@@ -471,7 +474,7 @@ class Quorum final : public Design {
         s.expect.consistency == Consistency::kEventual) {
       return std::nullopt;
     }
-    for (const NodeId node : Remaining(state.Replicas(), state)) {
+    for (const NodeId node : RemainingNodes(state.Replicas(), state)) {
       if (state.StatusOf(node) == nullptr) return std::nullopt;
     }
     return Waive(Waiver::kNoRepair,
@@ -481,14 +484,15 @@ class Quorum final : public Design {
 
   // ---- the swarm ----
 
-  void DrawOptions(Chooser* draw, ReplicationSpec* replication) const override;
+  void DrawOptions(RandomChooser* draw,
+                   ReplicationSpec* replication) const override;
 
-  void Fit(Scenario* s) const override {
+  void AdaptScenario(Scenario* s) const override {
     s->cluster.config_service = ConfigServiceKind::kNone;
     QuorumOptions& q = Kv(*s).replication.quorum;
     const std::uint32_t n = std::min(q.n, s->cluster.nodes);
-    q.w = Scaled(q.w, q.n, n);
-    q.r = Scaled(q.r, q.n, n);
+    q.w = ScaleQuorum(q.w, q.n, n);
+    q.r = ScaleQuorum(q.r, q.n, n);
     q.n = n;
     if (q.versions == VersionScheme::kAbd) q.scope = QuorumScope::kAll;
     if (q.scope == QuorumScope::kRegion) {
@@ -539,29 +543,31 @@ void Quorum::CheckOptions(const Scenario& s,
   }
 }
 
-void Quorum::DrawOptions(Chooser* draw, ReplicationSpec* replication) const {
+void Quorum::DrawOptions(RandomChooser* draw,
+                         ReplicationSpec* replication) const {
   QuorumOptions* quorum = &replication->quorum;
-  quorum->n = draw->Percent(70) ? 3 : 5;
+  quorum->n = draw->PercentChance(70) ? 3 : 5;
   const std::uint32_t majority = quorum->n / 2 + 1;
-  const bool weak = draw->Percent(15);
-  const std::uint32_t w = draw->Count(1, quorum->n);
-  const std::uint32_t r = draw->Count(1, quorum->n);
+  const bool weak = draw->PercentChance(15);
+  const std::uint32_t w = draw->CountBetween(1, quorum->n);
+  const std::uint32_t r = draw->CountBetween(1, quorum->n);
   quorum->w = weak ? w : majority;
   quorum->r = weak ? r : majority;
-  quorum->versions =
-      draw->Percent(65) ? VersionScheme::kAbd : VersionScheme::kLww;
+  quorum->versions = draw->PercentChance(65) ? VersionScheme::kAbd
+                                             : VersionScheme::kLastWriterWins;
   constexpr RepairRule kRepairs[] = {RepairRule::kNone, RepairRule::kAsync,
                                      RepairRule::kBlocking};
   quorum->repair = draw->Of(kRepairs);
-  quorum->hints = draw->Percent(70);
-  quorum->sloppy = draw->Percent(15);
+  quorum->hints = draw->PercentChance(70);
+  quorum->sloppy = draw->PercentChance(15);
   quorum->hint_replay = draw->Between(2, 20) * 50 * kMillisecond;
   quorum->anti_entropy = draw->Between(2, 8) * 250 * kMillisecond;
-  if (draw->Percent(25)) quorum->scope = QuorumScope::kRegion;
-  constexpr VersionScheme kDotted[] = {VersionScheme::kKeep,
-                                       VersionScheme::kMerge};
+  if (draw->PercentChance(25)) quorum->scope = QuorumScope::kRegion;
+  constexpr VersionScheme kDotted[] = {VersionScheme::kKeepSiblings,
+                                       VersionScheme::kMergeCrdts};
   const VersionScheme dotted = draw->Of(kDotted);
-  if (quorum->versions == VersionScheme::kLww && draw->Percent(50)) {
+  if (quorum->versions == VersionScheme::kLastWriterWins &&
+      draw->PercentChance(50)) {
     quorum->versions = dotted;
   }
 }

@@ -23,9 +23,9 @@ constexpr DesignFacts kRaftFacts = {
     .has_log = true,
     .has_leader = true,
     .leader_changes = true,
-    .votes = true,
+    .has_elections = true,
     .supports_sharding = true,
-    .compare_and_set = true,
+    .supports_cas = true,
     .deployable = true,
 };
 
@@ -54,20 +54,20 @@ class RaftElection {
 
   // Returns nullopt if a node can be elected. Otherwise explains why the best
   // candidate, the one with the longest log, cannot win.
-  std::optional<Waived> WhyNoLeader() const {
+  std::optional<DetailedWaiver> WhyNoLeader() const {
     std::optional<NodeId> longest;
     std::vector<NodeId> forgetful;
     for (const NodeId node : state_.Replicas()) {
       const replication::Status* status =
           state_.IsLost(node) ? nullptr : state_.StatusOf(node);
       if (status == nullptr || !status->voter) continue;
-      if (!state_.VotesFrom(node)) {
+      if (!state_.MinLogPositionForVote(node)) {
         forgetful.push_back(node);
         continue;
       }
       if (node == witness_) continue;  // a witness votes, but never leads
       if (!WhyNotElected(node)) return std::nullopt;
-      if (!longest || state_.StatusOf(*longest)->last < status->last) {
+      if (!longest || state_.StatusOf(*longest)->last_log < status->last_log) {
         longest = node;
       }
     }
@@ -81,10 +81,11 @@ class RaftElection {
   // True if a node that runs now can be elected.
   bool HasCandidate() const {
     return absl::c_any_of(
-        Remaining(state_.Replicas(), state_), [&](NodeId node) {
+        RemainingNodes(state_.Replicas(), state_), [&](NodeId node) {
           const replication::Status* const status = state_.StatusOf(node);
-          return status != nullptr && status->voter && state_.VotesFrom(node) &&
-                 node != witness_ && !WhyNotElected(node);
+          return status != nullptr && status->voter &&
+                 state_.MinLogPositionForVote(node) && node != witness_ &&
+                 !WhyNotElected(node);
         });
   }
 
@@ -95,9 +96,10 @@ class RaftElection {
     if (state_.IsLost(voter)) return Vote::kNever;
     const replication::Status* status = state_.StatusOf(voter);
     if (status == nullptr) return Vote::kYes;  // it boots, and will vote
-    const std::optional<LogPosition> from = state_.VotesFrom(voter);
+    const std::optional<LogPosition> from = state_.MinLogPositionForVote(voter);
     if (from && last >= *from) return Vote::kYes;
-    return from && status->last >= *from ? Vote::kLogIsLonger : Vote::kNever;
+    return from && status->last_log >= *from ? Vote::kLogIsLonger
+                                             : Vote::kNever;
   }
 
   // A candidate needs the votes of a majority. During a joint membership
@@ -105,13 +107,13 @@ class RaftElection {
   // refuses if its log is ahead of the candidate's (Raft, section 5.4.1);
   // entries that the voter lost to disk damage count too. Each node uses the
   // latest list of voters in its own log.
-  std::optional<Waived> WhyNotElected(NodeId candidate) const {
+  std::optional<DetailedWaiver> WhyNotElected(NodeId candidate) const {
     const replication::Status& own = *state_.StatusOf(candidate);
     for (const auto* voters : {&own.voters, &own.voters_next}) {
       std::vector<NodeId> never;
       std::size_t ahead = 0;
       for (const NodeId voter : *voters) {
-        const Vote vote = VoteOf(voter, own.last);
+        const Vote vote = VoteOf(voter, own.last_log);
         if (vote == Vote::kNever) never.push_back(voter);
         if (vote == Vote::kLogIsLonger) ++ahead;
       }
@@ -129,7 +131,7 @@ class RaftElection {
 };
 
 // The number of nodes in a group, including a witness.
-std::uint32_t VotersOf(const Scenario& s) {
+std::uint32_t VoterCount(const Scenario& s) {
   return Kv(s.cluster).groups == 1 ? s.cluster.nodes : Kv(s.cluster).copies;
 }
 
@@ -146,7 +148,7 @@ void CheckWitness(const Scenario& s, DiagnosticsByPath* diagnostics) {
   }
   for (const FaultSpec& fault : s.faults.timeline) {
     if (fault.kind != FaultKind::kMembership ||
-        fault.membership == MembershipAction::kTransferLeader) {
+        fault.membership_action == MembershipAction::kTransferLeader) {
       continue;
     }
     diagnostics->Error(
@@ -198,21 +200,21 @@ class Raft final : public Design {
 
   InputError SinglePointOfFailure(const Scenario& s,
                                   bool reads) const override {
-    if (VotersOf(s) == 2) {
+    if (VoterCount(s) == 2) {
       return {"with two replicas, a majority requires both",
               "three replicas tolerate one failure"};
     }
     return reads ? InputError{} : WhyWritesNeedAll(s);
   }
 
-  std::uint32_t CopiesOfAKey(const Scenario& s) const override {
-    return VotersOf(s) - (Kv(s).replication.raft.witness ? 1 : 0);
+  std::uint32_t ReplicationFactor(const Scenario& s) const override {
+    return VoterCount(s) - (Kv(s).replication.raft.witness ? 1 : 0);
   }
 
   // The majority may include the witness, which stores no data.
   std::uint32_t CopiesWhenAcknowledged(const Scenario& s) const override {
-    if (WritesWaitForAll(s)) return CopiesOfAKey(s);
-    return VotersOf(s) / 2 + (Kv(s).replication.raft.witness ? 0 : 1);
+    if (WritesWaitForAll(s)) return ReplicationFactor(s);
+    return VoterCount(s) / 2 + (Kv(s).replication.raft.witness ? 0 : 1);
   }
 
   NodeId WitnessOf(const Scenario& s) const override {
@@ -234,7 +236,7 @@ class Raft final : public Design {
     if (command.kind != FaultKind::kMembership) {
       return Design::CheckCommand(s, command, path, diagnostics);
     }
-    if (command.membership != MembershipAction::kSetVoters ||
+    if (command.membership_action != MembershipAction::kSetVoters ||
         Kv(s).replication.raft.joint_membership) {
       return;
     }
@@ -259,16 +261,16 @@ class Raft final : public Design {
 
   OracleGuarantees GuaranteesForOracles(const Scenario& s) const override {
     return {.synced = SyncsBeforeAck(Kv(s).wal),
-            .leases = RaftLeasesHold(s),
+            .uses_leases = RaftLeasesHold(s),
             .drift_bound = Kv(s).replication.raft.drift_bound,
             .witness = WitnessOf(s)};
   }
 
   Expectations ExpectationsOf(const Scenario& s) const override {
-    return SelectExpectations({.strong = &kRaftStrong,
-                               .lease = &kRaftLease,
-                               .leader = &kRaftLeader,
-                               .unsynced = &kRaftUnsynced},
+    return SelectExpectations({.strong_reads = &kRaftStrong,
+                               .lease_reads = &kRaftLease,
+                               .leader_reads = &kRaftLeader,
+                               .unsynced_wal = &kRaftUnsynced},
                               s, SyncsBeforeAck(Kv(s).wal));
   }
 
@@ -304,10 +306,10 @@ class Raft final : public Design {
         shard::ReplacesDeadNodes(Kv(s.cluster).balancer) ||
         absl::c_any_of(s.faults.timeline, [](const FaultSpec& fault) {
           return fault.kind == FaultKind::kMembership &&
-                 fault.membership != MembershipAction::kTransferLeader;
+                 fault.membership_action != MembershipAction::kTransferLeader;
         });
     const auto has_majority = [&](const std::vector<NodeId>& voters) {
-      return Remaining(voters, state).size() >= MajorityOf(voters);
+      return RemainingNodes(voters, state).size() >= MajorityOf(voters);
     };
     if (!members_change && !has_majority(state.Replicas())) return false;
     for (const NodeId node : state.Replicas()) {
@@ -355,25 +357,26 @@ class Raft final : public Design {
     return has(newest->voters) || has(newest->voters_next);
   }
 
-  std::optional<Waived> WhyNoService(const Scenario& s,
-                                     const ClusterState& state) const override {
+  std::optional<DetailedWaiver> WhyNoService(
+      const Scenario& s, const ClusterState& state) const override {
     return RaftElection(state, WitnessOf(s)).WhyNoLeader();
   }
-  std::optional<Waived> WhyNoRecovery(
+  std::optional<DetailedWaiver> WhyNoRecovery(
       const Scenario& s, const ClusterState& state) const override {
     return WhyNoService(s, state);
   }
 
   // ---- the swarm ----
 
-  void DrawOptions(Chooser* draw, ReplicationSpec* replication) const override;
+  void DrawOptions(RandomChooser* draw,
+                   ReplicationSpec* replication) const override;
 
   void AllowForDrift(Ppm bound, ReplicationSpec* replication) const override {
     Ppm& allowed = replication->raft.drift_bound;
     allowed = std::max(allowed, bound);
   }
 
-  void Fit(Scenario* s) const override {
+  void AdaptScenario(Scenario* s) const override {
     s->cluster.config_service = ConfigServiceKind::kNone;
     Kv(*s).replication.detector.kind = DetectorKind::kNone;
     Kv(*s).replication.raft.witness &= MayHaveWitness(*s);
@@ -384,27 +387,27 @@ class Raft final : public Design {
   bool AllowsCommand(const Scenario& s,
                      const FaultSpec& command) const override {
     if (command.kind != FaultKind::kMembership) return false;
-    const std::uint32_t voters = VotersOf(s);
+    const std::uint32_t voters = VoterCount(s);
     // A transfer of the leadership does not change the voters.
-    if (command.membership == MembershipAction::kTransferLeader) {
+    if (command.membership_action == MembershipAction::kTransferLeader) {
       return voters >= 2;
     }
     if (Kv(s).replication.raft.witness) return false;
     const bool sharded = Kv(s.cluster).groups > 1;
     if (command.group > (sharded ? Kv(s.cluster).groups + 1 : 0)) return false;
     const bool all_groups =
-        command.membership == MembershipAction::kSetVoters &&
+        command.membership_action == MembershipAction::kSetVoters &&
         command.group == 0;
     return voters >= 4 && !(sharded && all_groups);
   }
 
-  void FitCommands(bool beyond, Scenario* s) const override {
+  void AdaptToCommands(bool beyond, Scenario* s) const override {
     RaftOptions& raft = Kv(*s).replication.raft;
     bool leaves = shard::ReplacesDeadNodes(Kv(s->cluster).balancer);
     for (const FaultSpec& fault : s->faults.timeline) {
       if (fault.kind != FaultKind::kMembership) continue;
-      leaves |= fault.membership != MembershipAction::kTransferLeader;
-      if (fault.membership == MembershipAction::kSetVoters) {
+      leaves |= fault.membership_action != MembershipAction::kTransferLeader;
+      if (fault.membership_action == MembershipAction::kSetVoters) {
         raft.joint_membership = true;
       }
     }
@@ -419,14 +422,14 @@ class Raft final : public Design {
   // leader. So assume that no node returns. True if the group may then have
   // only one voter.
   bool MayHaveSingleCopy(const Scenario& s, bool /*others*/) const override {
-    std::size_t voters = VotersOf(s);
+    std::size_t voters = VoterCount(s);
     std::set<NodeId> leaving;
     for (const FaultSpec& fault : s.faults.timeline) {
       if (fault.kind != FaultKind::kMembership) continue;
-      if (fault.membership == MembershipAction::kSetVoters) {
+      if (fault.membership_action == MembershipAction::kSetVoters) {
         voters = std::min(voters, fault.nodes.size());
-      } else if (fault.membership == MembershipAction::kRemove ||
-                 fault.membership == MembershipAction::kAddLearner) {
+      } else if (fault.membership_action == MembershipAction::kRemove ||
+                 fault.membership_action == MembershipAction::kAddLearner) {
         for (const Target& target : fault.nodes) leaving.insert(target.node);
       }
     }
@@ -434,13 +437,14 @@ class Raft final : public Design {
   }
 };
 
-void Raft::DrawOptions(Chooser* draw, ReplicationSpec* replication) const {
+void Raft::DrawOptions(RandomChooser* draw,
+                       ReplicationSpec* replication) const {
   RaftOptions* raft = &replication->raft;
   raft->election.low = draw->Between(3, 8) * 50 * kMillisecond;
   raft->election.high = raft->election.low * draw->Between(3, 5) / 2;
   raft->heartbeat = raft->election.low / draw->Between(3, 6);
-  raft->pre_vote = draw->Percent(60);
-  raft->check_quorum = draw->Percent(75);
+  raft->pre_vote = draw->PercentChance(60);
+  raft->check_quorum = draw->PercentChance(75);
   raft->max_batch = draw->PowerOfTwoMultiple(1 * kKiB, 64 * kKiB);
   constexpr std::uint32_t kInflight[] = {1, 2, 4, 16};
   raft->max_inflight = draw->Of(kInflight);
@@ -450,11 +454,12 @@ void Raft::DrawOptions(Chooser* draw, ReplicationSpec* replication) const {
   constexpr std::uint64_t kKept[] = {1, 5, 20, 100, 1'000};
   raft->keep_entries = draw->Of(kKept);
   raft->lease = raft->election.low * draw->Between(4, 9) / 10;
-  raft->on_corrupt_entry =
-      draw->Percent(70) ? CorruptEntryRule::kRepair : CorruptEntryRule::kHalt;
-  raft->joint_membership = draw->Percent(50);
-  raft->witness = draw->Percent(20);
-  if (draw->Percent(25)) raft->thrifty = draw->Between(1, 20) * kMillisecond;
+  raft->on_corrupt_entry = draw->PercentChance(70) ? CorruptEntryRule::kRepair
+                                                   : CorruptEntryRule::kHalt;
+  raft->joint_membership = draw->PercentChance(50);
+  raft->witness = draw->PercentChance(20);
+  if (draw->PercentChance(25))
+    raft->thrifty = draw->Between(1, 20) * kMillisecond;
 }
 
 }  // namespace

@@ -16,15 +16,16 @@ constexpr std::uint32_t BitOf(FaultClass fault_class) {
   return 1u << std::uint32_t(fault_class);
 }
 
-constexpr std::uint32_t kFailover =
+constexpr std::uint32_t kFailoverFaultClasses =
     BitOf(FaultClass::kCrash) | BitOf(FaultClass::kPowerLoss) |
     BitOf(FaultClass::kPartition) | BitOf(FaultClass::kClocks) |
-    BitOf(FaultClass::kDamage);
+    BitOf(FaultClass::kDiskDamage);
 
 // "after a crash or a power loss"; "even without a fault".
-std::string WhenText(std::uint32_t classes) {
+std::string FaultClassesText(std::uint32_t classes) {
   if ((classes & BitOf(FaultClass::kNone)) != 0) return "even without a fault";
-  if ((classes & kFailover) == kFailover) return "after any kind of fault";
+  if ((classes & kFailoverFaultClasses) == kFailoverFaultClasses)
+    return "after any kind of fault";
   std::vector<std::string> faults;
   for (std::size_t i = 0; i < kFaultClassCount; ++i) {
     if ((classes & BitOf(FaultClass(i))) != 0)
@@ -50,21 +51,22 @@ bool MayBeStale(const ReadLevelSpec& level) {
          level.kind == Kind::kBounded;
 }
 
-void AddIsolation(const WorkloadSpec& workload, Risk* risk) {
+void AddIsolationRisks(const WorkloadSpec& workload, Risk* risk) {
   const MixSpec& mix = workload.mix;
   const txn::Isolation isolation = workload.levels.isolation;
   // Two transactions may read a key before either writes it. Then one of the
   // writes is lost.
   if (isolation == txn::Isolation::kReadCommitted &&
       mix.transfer + mix.multi + mix.pair + mix.lock > 0) {
-    risk->loses |= BitOf(FaultClass::kNone);
+    risk->data_loss_causes |= BitOf(FaultClass::kNone);
   }
   // These transactions read keys that they do not write. So two of them may
   // both commit, although each missed the write of the other (write skew).
   if (isolation == txn::Isolation::kSnapshot && mix.multi + mix.pair > 0) {
-    risk->loses |= Risk::kWriteSkew;
+    risk->data_loss_causes |= Risk::kWriteSkew;
   }
-  if (mix.lock > 0 && !workload.fencing) risk->loses |= Risk::kNoFencing;
+  if (mix.lock > 0 && !workload.fencing)
+    risk->data_loss_causes |= Risk::kNoFencing;
 }
 
 bool HasClockVersions(const Scenario& s) {
@@ -92,40 +94,43 @@ Risk RiskOf(const Scenario& scenario) {
   Risk risk;
   for (const Expectation* row : design.ExpectationsOf(scenario)) {
     for (std::size_t i = 0; i < kFaultClassCount; ++i) {
-      if ((row->allowed[i] & kDur) != 0) risk.loses |= BitOf(FaultClass(i));
-      if ((row->allowed[i] & kLin) != 0) risk.stale |= BitOf(FaultClass(i));
+      if ((row->allowed_violations[i] & kDur) != 0)
+        risk.data_loss_causes |= BitOf(FaultClass(i));
+      if ((row->allowed_violations[i] & kLin) != 0)
+        risk.stale_read_causes |= BitOf(FaultClass(i));
     }
   }
-  const bool copies = design.CopiesOfAKey(scenario) > 1;
+  const bool copies = design.ReplicationFactor(scenario) > 1;
   if (copies && AcksBeforeReplication(scenario.workload.levels.write)) {
-    risk.loses |= kFailover;
+    risk.data_loss_causes |= kFailoverFaultClasses;
   }
   // More copies do not help here, because all nodes may lose power at once.
   if (!KeepsDurableWrites(Kv(scenario).storage, design.facts().has_log)) {
-    risk.loses |= BitOf(FaultClass::kPowerLoss);
+    risk.data_loss_causes |= BitOf(FaultClass::kPowerLoss);
   }
-  if (!DetectsLostWrites(Kv(scenario).storage)) risk.loses |= Risk::kLostWrite;
-  AddIsolation(scenario.workload, &risk);
+  if (!DetectsLostWrites(Kv(scenario).storage))
+    risk.data_loss_causes |= Risk::kLostWrite;
+  AddIsolationRisks(scenario.workload, &risk);
   if (design.CopiesWhenAcknowledged(scenario) <= 1) {
     // The disk that is lost may be the only one that has the write, and an
     // operator may promote a replica that lacks it.
-    risk.loses |= BitOf(FaultClass::kDamage);
+    risk.data_loss_causes |= BitOf(FaultClass::kDiskDamage);
     if (copies && design.facts().has_leader) {
-      risk.loses |= BitOf(FaultClass::kConfig);
+      risk.data_loss_causes |= BitOf(FaultClass::kConfig);
     }
   }
   if (MayLoseWritesInPartition(scenario)) {
-    risk.loses |= BitOf(FaultClass::kPartition);
+    risk.data_loss_causes |= BitOf(FaultClass::kPartition);
   }
   if (copies && MayBeStale(scenario.workload.levels.read)) {
-    risk.stale |= BitOf(FaultClass::kNone);
+    risk.stale_read_causes |= BitOf(FaultClass::kNone);
   }
   if (design.ReadsMayMissWrites(scenario)) {
-    risk.loses |= Risk::kNoOverlap;
-    risk.stale |= Risk::kNoOverlap | BitOf(FaultClass::kNone);
+    risk.data_loss_causes |= Risk::kNoQuorumOverlap;
+    risk.stale_read_causes |= Risk::kNoQuorumOverlap | BitOf(FaultClass::kNone);
   }
-  const bool no_failover =
-      design.facts().has_leader && design.LeaderTimeoutOf(scenario).wait == 0;
+  const bool no_failover = design.facts().has_leader &&
+                           design.LeaderTimeoutOf(scenario).duration == 0;
   risk.has_spof_for_writes =
       scenario.cluster.nodes > 1 &&
       (no_failover ||
@@ -138,20 +143,20 @@ Risk RiskOf(const Scenario& scenario) {
 
 std::vector<Risk> RisksOf(const std::vector<Scenario>& designs) {
   std::vector<Risk> risks;
-  Risk shared{.loses = ~0u,
-              .stale = ~0u,
+  Risk shared{.data_loss_causes = ~0u,
+              .stale_read_causes = ~0u,
               .has_spof_for_writes = true,
               .has_spof_for_reads = true};
   for (const Scenario& design : designs) {
     const Risk& risk = risks.emplace_back(RiskOf(design));
-    shared.loses &= risk.loses;
-    shared.stale &= risk.stale;
+    shared.data_loss_causes &= risk.data_loss_causes;
+    shared.stale_read_causes &= risk.stale_read_causes;
     shared.has_spof_for_writes &= risk.has_spof_for_writes;
     shared.has_spof_for_reads &= risk.has_spof_for_reads;
   }
   for (Risk& risk : risks) {
-    risk.loses &= ~shared.loses;
-    risk.stale &= ~shared.stale;
+    risk.data_loss_causes &= ~shared.data_loss_causes;
+    risk.stale_read_causes &= ~shared.stale_read_causes;
     risk.has_spof_for_writes &= !shared.has_spof_for_writes;
     risk.has_spof_for_reads &= !shared.has_spof_for_reads;
   }
@@ -161,28 +166,29 @@ std::vector<Risk> RisksOf(const std::vector<Scenario>& designs) {
 std::string RiskText(const Risk& risk) {
   std::vector<std::string> parts;
   constexpr std::uint32_t kClasses = (1u << kFaultClassCount) - 1;
-  const std::uint32_t loses = risk.loses & kClasses;
-  const std::uint32_t stale = risk.stale & kClasses;
+  const std::uint32_t loses = risk.data_loss_causes & kClasses;
+  const std::uint32_t stale = risk.stale_read_causes & kClasses;
   if (loses != 0) {
     parts.push_back(
-        absl::StrCat("may lose acknowledged writes ", WhenText(loses)));
+        absl::StrCat("may lose acknowledged writes ", FaultClassesText(loses)));
   }
-  if ((risk.loses & Risk::kNoFencing) != 0) {
+  if ((risk.data_loss_causes & Risk::kNoFencing) != 0) {
     parts.push_back("may let a previous lock holder overwrite newer data");
   }
-  if ((risk.loses & Risk::kLostWrite) != 0) {
+  if ((risk.data_loss_causes & Risk::kLostWrite) != 0) {
     parts.push_back(
         "may revert to older data if a disk silently drops a write");
   }
-  if ((risk.loses & Risk::kWriteSkew) != 0) {
+  if ((risk.data_loss_causes & Risk::kWriteSkew) != 0) {
     parts.push_back(
         "may commit two transactions that each missed the other's write (write "
         "skew)");
   }
-  if ((risk.stale & Risk::kNoOverlap) != 0) {
+  if ((risk.stale_read_causes & Risk::kNoQuorumOverlap) != 0) {
     parts.push_back("may return stale values, because R + W <= N");
   } else if ((stale & ~loses) != 0) {
-    parts.push_back(absl::StrCat("may return stale values ", WhenText(stale)));
+    parts.push_back(
+        absl::StrCat("may return stale values ", FaultClassesText(stale)));
   }
   if (risk.has_spof_for_writes) {
     parts.push_back("may stop accepting writes while one node is down");

@@ -17,20 +17,21 @@ namespace wringer::sim {
 struct Risk {
   // Bits of fault classes, 1 << FaultClass, under which the design may lose
   // acknowledged writes. kNone: also without a fault.
-  std::uint32_t loses = 0;
+  std::uint32_t data_loss_causes = 0;
   // The fault classes under which reads may return old values.
-  std::uint32_t stale = 0;
-  // Set in `loses` and `stale` if R + W <= N: a read may then ask only nodes
-  // that do not have the last write.
-  static constexpr std::uint32_t kNoOverlap = 1u << 16;
-  // Set in `loses` if the storage engine cannot detect that the disk dropped a
-  // write and left the old page.
+  std::uint32_t stale_read_causes = 0;
+  // Set in `data_loss_causes` and `stale_read_causes` if R + W <= N: a read may
+  // then ask only nodes that do not have the last write.
+  static constexpr std::uint32_t kNoQuorumOverlap = 1u << 16;
+  // Set in `data_loss_causes` if the storage engine cannot detect that the disk
+  // dropped a write and left the old page.
   static constexpr std::uint32_t kLostWrite = 1u << 17;
-  // Set in `loses` if the isolation level allows write skew in this workload:
-  // two transactions commit, although each missed the write of the other.
+  // Set in `data_loss_causes` if the isolation level allows write skew in this
+  // workload: two transactions commit, although each missed the write of the
+  // other.
   static constexpr std::uint32_t kWriteSkew = 1u << 18;
-  // Set in `loses` if the clients use locks without fencing tokens, so that a
-  // client whose lock has expired can still write.
+  // Set in `data_loss_causes` if the clients use locks without fencing tokens,
+  // so that a client whose lock has expired can still write.
   static constexpr std::uint32_t kNoFencing = 1u << 19;
   // The design has several nodes, but cannot write while one of them is down.
   bool has_spof_for_writes = false;

@@ -19,9 +19,9 @@ constexpr DesignFacts kSingleFacts = {
     .has_log = true,
     .has_leader = true,
     .leader_changes = false,
-    .votes = false,
+    .has_elections = false,
     .supports_sharding = false,
-    .compare_and_set = true,
+    .supports_cas = true,
     .deployable = false,
 };
 
@@ -65,7 +65,7 @@ class Single final : public Design {
     return NeedsEveryNodeError(s);
   }
 
-  std::uint32_t CopiesOfAKey(const Scenario& s) const override {
+  std::uint32_t ReplicationFactor(const Scenario& s) const override {
     return s.cluster.nodes;
   }
 
@@ -89,7 +89,7 @@ class Single final : public Design {
             // At the levels below `local` the node answers and executes a write
             // before it is durable.
             .applied_is_final = !AllowsUnsyncedCopies(s.workload.levels.write),
-            .only_copy = true};
+            .is_single_replica = true};
   }
 
   Expectations ExpectationsOf(const Scenario& s) const override {
@@ -106,12 +106,12 @@ class Single final : public Design {
     return false;
   }
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
-  std::optional<Waived> WhyNoRecovery(
+  std::optional<DetailedWaiver> WhyNoRecovery(
       const Scenario&, const ClusterState& state) const override {
     return CorruptNodesWaiver(state);
   }
 
-  void Fit(Scenario* s) const override {
+  void AdaptScenario(Scenario* s) const override {
     s->cluster.nodes = 1;
     s->cluster.config_service = ConfigServiceKind::kNone;
     Kv(*s).replication.detector.kind = DetectorKind::kNone;

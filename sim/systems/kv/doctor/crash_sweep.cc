@@ -17,7 +17,7 @@ constexpr std::uint64_t kNoChange = std::numeric_limits<std::uint64_t>::max();
 // States with greater numbers lose more data. A number that is too large
 // selects the last state.
 constexpr std::uint64_t kLastCrashState = kMaxCrashStates;
-constexpr Nanos kDownFor = 20 * kMillisecond;
+constexpr Nanos kDowntime = 20 * kMillisecond;
 constexpr Slice kCrashId = "crashcheck";
 constexpr Slice kSecondCrashId = "crashcheck-again";
 
@@ -37,7 +37,7 @@ FaultSpec PowerLoss(const CrashCase& at, Slice id = kCrashId) {
   fault.trigger.count = at.change;
   fault.kind = FaultKind::kPowerLoss;
   fault.nodes = {Target::Node(at.node)};
-  fault.duration = NanosRange{kDownFor, kDownFor};
+  fault.duration = NanosRange{kDowntime, kDowntime};
   fault.state = at.state;
   return fault;
 }
@@ -74,7 +74,7 @@ class CrashSweep {
  public:
   CrashSweep(const Scenario& scenario, const CrashSweepOptions& options)
       : options_(options), scenario_(scenario) {
-    counts_.unreached = scenario_.mutants;
+    counts_.unreached_mutants = scenario_.mutants;
   }
 
   // Returns after the first run that fails.
@@ -82,7 +82,7 @@ class CrashSweep {
     WR_RETURN_IF_ERROR(CountChanges());
     std::vector<CrashCase> points;
     for (const std::uint64_t i :
-         EvenlySpaced(counts_.changes, (options_.runs + 1) / 2)) {
+         EvenlySpaced(counts_.disk_changes, (options_.runs + 1) / 2)) {
       points.push_back(CaseOf(i));
     }
     WR_RETURN_IF_ERROR(TryAll(points));
@@ -93,7 +93,7 @@ class CrashSweep {
                       options_.runs - points.size() - second_crashes_)) {
       sample.push_back(remaining_cases_[i]);
     }
-    counts_.untried = remaining_cases_.size() - sample.size();
+    counts_.untried_states = remaining_cases_.size() - sample.size();
     return TryAll(sample);
   }
 
@@ -108,10 +108,10 @@ class CrashSweep {
     timeline.insert(timeline.end(), faults.begin(), faults.end());
     RunOptions options;
     options.seed = options_.seed;
-    options.stacks = &stacks_;
+    options.stack_cache = &stacks_;
     WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(std::move(scenario), options));
     for (const auto& [mutant, reached] : run.result.mutants) {
-      if (reached > 0) std::erase(counts_.unreached, mutant);
+      if (reached > 0) std::erase(counts_.unreached_mutants, mutant);
     }
     return run;
   }
@@ -125,13 +125,13 @@ class CrashSweep {
       absl::StrAppend(&probes.back().id, "-", i);
     }
     WR_ASSIGN_OR_RETURN(const FinishedRun run, RunWith(probes));
-    if (run.verdict.failing() != nullptr) {
+    if (run.verdict.failing_violation() != nullptr) {
       WR_ASSIGN_OR_RETURN(failed_, RunWith({}));
       return absl::OkStatus();
     }
     for (const FaultSpec& probe : probes) {
-      changes_.push_back(run.result.ledger.Find(probe.id)->occurred);
-      counts_.changes += changes_.back();
+      changes_.push_back(run.result.ledger.Find(probe.id)->trigger_count);
+      counts_.disk_changes += changes_.back();
     }
     return absl::OkStatus();
   }
@@ -196,7 +196,7 @@ class CrashSweep {
     const LedgerEntry& crash = *run.result.ledger.Find(kCrashId);
     const std::uint64_t states = crash.effect.crash_states;
     if (at.state == kLastCrashState && states > 0) {
-      ++counts_.points;
+      ++counts_.crash_points;
       for (std::uint64_t state = 1; state < states; ++state) {
         remaining_cases_.push_back(
             {.node = at.node, .change = at.change, .state = state});
@@ -207,12 +207,12 @@ class CrashSweep {
   }
 
   void Note(FinishedRun run) {
-    if (digests_.insert(run.result.digest).second) ++counts_.states;
+    if (digests_.insert(run.result.digest).second) ++counts_.distinct_states;
     ++counts_.runs;
-    if (run.verdict.undecided() && ++counts_.undecided == 1) {
+    if (run.verdict.undecided() && ++counts_.undecided_runs == 1) {
       counts_.undecided_reason = WhyUndecided(run.judged());
     }
-    if (run.verdict.failing() != nullptr) failed_ = std::move(run);
+    if (run.verdict.failing_violation() != nullptr) failed_ = std::move(run);
     options_.on_run(counts_);
   }
 
@@ -220,8 +220,8 @@ class CrashSweep {
   const Scenario& scenario_;
   fiber::StackSlabCache stacks_;
   std::vector<std::uint64_t> changes_;  // number of changes per disk
-  std::vector<CrashCase>
-      remaining_cases_;               // further states of the crash points
+  // Further states of the crash points.
+  std::vector<CrashCase> remaining_cases_;
   std::uint64_t second_crashes_ = 0;  // runs with a second power loss
   absl::flat_hash_set<std::uint64_t> digests_;
   CrashCounts counts_;

@@ -32,18 +32,21 @@
 namespace wringer::sim {
 
 struct CrashCounts {
-  std::uint64_t changes = 0;          // of all disks, in a run without a crash
-  std::uint64_t points = 0;           // changes after which the power failed
-  std::uint64_t recovery_points = 0;  // like `points`, but during a recovery
-  std::uint64_t states = 0;           // runs with different digests
-  std::uint64_t untried = 0;          // further states of these points
-  std::uint64_t runs = 0;             // with a power loss
-  std::uint64_t undecided = 0;        // runs without a verdict
-  std::string undecided_reason;       // the reason for the first such run
-  std::vector<Mutant> unreached;      // planted bugs that no run executed
+  std::uint64_t disk_changes = 0;  // of all disks, in a run without a crash
+  std::uint64_t crash_points = 0;  // changes after which the power failed
+  // Like `crash_points`, but during a recovery.
+  std::uint64_t recovery_points = 0;
+  std::uint64_t distinct_states = 0;      // runs with different digests
+  std::uint64_t untried_states = 0;       // further states of these points
+  std::uint64_t runs = 0;                 // with a power loss
+  std::uint64_t undecided_runs = 0;       // runs without a verdict
+  std::string undecided_reason;           // the reason for the first such run
+  std::vector<Mutant> unreached_mutants;  // planted bugs that no run executed
 
   // True if the runs tested enough for "no violation" to count as a pass.
-  bool conclusive() const { return undecided < runs && unreached.empty(); }
+  bool conclusive() const {
+    return undecided_runs < runs && unreached_mutants.empty();
+  }
 };
 
 struct CrashSweepOptions {
@@ -54,7 +57,8 @@ struct CrashSweepOptions {
 
 struct CrashSweepResult {
   CrashCounts counts;
-  std::optional<FinishedRun> failed;  // the first run that fails ends the sweep
+  // The first run that fails ends the sweep.
+  std::optional<FinishedRun> failed_run;
 };
 
 // Fails like Run. REQUIRES: the scenario has no limits.

@@ -32,7 +32,7 @@ constexpr std::uint64_t kDoctorSeed = 7;
 constexpr std::uint64_t kCanaryRuns = 20;
 
 Diagnosis Fact(std::string name, std::string text) {
-  return {Health::kFact, std::move(name), std::move(text)};
+  return {Health::kInfo, std::move(name), std::move(text)};
 }
 
 Diagnosis PassOrFail(bool good, std::string name, std::string text,
@@ -43,8 +43,9 @@ Diagnosis PassOrFail(bool good, std::string name, std::string text,
 
 // The first line that `program --version` prints, or a note that it is
 // missing.
-Diagnosis Program(const std::string& name, const std::string& program) {
-  const std::string line = FirstLineOf({program, "--version"});
+Diagnosis DiagnoseProgramVersion(const std::string& name,
+                                 const std::string& program) {
+  const std::string line = FirstOutputLineOf({program, "--version"});
   if (line.empty()) {
     return {
         Health::kUnknown, name,
@@ -63,11 +64,11 @@ enum WorkerJob : std::uint64_t {
 };
 // The time limit is short for the job that hangs, because the check waits for
 // it. The other jobs end by themselves, so a long limit costs nothing.
-constexpr std::int64_t kHangNs = 1'500'000'000;
+constexpr std::int64_t kHangTimeoutNs = 1'500'000'000;
 constexpr std::int64_t kLongTimeoutNs = 60'000'000'000;
 constexpr std::uint64_t kWorkerBytes = std::uint64_t{256} << 20;
 
-std::string Misbehave(std::uint64_t job) {
+std::string RunFaultyJob(std::uint64_t job) {
   std::vector<std::string> hoard;
   switch (job) {
     case kAbort:
@@ -84,7 +85,7 @@ std::string Misbehave(std::uint64_t job) {
   }
 }
 
-std::string FindTreeAbove(std::filesystem::path place) {
+std::string FindSourceTreeAbove(std::filesystem::path place) {
   std::error_code error;
   for (; !place.empty(); place = place.parent_path()) {
     if (std::filesystem::exists(place / "tests/golden/digests.txt", error) &&
@@ -100,11 +101,12 @@ std::string FindTreeAbove(std::filesystem::path place) {
 // current directory and its parents, then the parents of the executable.
 // Returns
 // "" if there is no checkout.
-std::string FindTree() {
+std::string FindSourceTree() {
   std::error_code error;
-  const std::string here = FindTreeAbove(std::filesystem::current_path(error));
+  const std::string here =
+      FindSourceTreeAbove(std::filesystem::current_path(error));
   if (!here.empty()) return here;
-  return FindTreeAbove(ExecutablePath());
+  return FindSourceTreeAbove(ExecutablePath());
 }
 
 }  // namespace
@@ -115,8 +117,8 @@ Diagnosis BuildFacts() {
 #else
   const char* mutants = "no planted bugs compiled in";
 #endif
-  return Fact("build",
-              absl::StrCat(BuildId(), ", ", Build().flags, ", ", mutants));
+  return Fact("build", absl::StrCat(BuildId(), ", ", GetBuildInfo().flags, ", ",
+                                    mutants));
 }
 
 std::vector<Diagnosis> MachineFacts() {
@@ -125,14 +127,14 @@ std::vector<Diagnosis> MachineFacts() {
   std::vector<Diagnosis> facts = {
       Fact("machine", absl::StrCat(Pluralize(Cores(), "core"), ", ",
                                    (pages * page) >> 30, " GiB of memory"))};
-  facts.push_back(Program("g++", "g++"));
-  facts.push_back(Program("clang++", "clang++-19"));
-  facts.push_back(Program("cmake", "cmake"));
-  facts.push_back(Program("git", "git"));
+  facts.push_back(DiagnoseProgramVersion("g++", "g++"));
+  facts.push_back(DiagnoseProgramVersion("clang++", "clang++-19"));
+  facts.push_back(DiagnoseProgramVersion("cmake", "cmake"));
+  facts.push_back(DiagnoseProgramVersion("git", "git"));
   return facts;
 }
 
-Diagnosis CheckRepeat() {
+Diagnosis CheckDeterminism() {
   const Scenario scenario = ScenarioForCheck(FaultKind::kPowerLoss);
   RunOptions options;
   options.seed = kDoctorSeed;
@@ -156,7 +158,7 @@ std::vector<Diagnosis> CheckFaultKinds() {
     if (!check.had_effect) {
       all.push_back(
           PassOrFail(false, name, absl::StrCat("no effect: ", check.effect)));
-    } else if (!check.inert_noticed) {
+    } else if (!check.no_effect_when_disabled) {
       all.push_back(PassOrFail(
           false, name, "disabled, but the ledger still counts an effect"));
     } else {
@@ -209,19 +211,20 @@ Diagnosis CheckWorkers() {
   std::map<std::uint64_t, JobOutcome> fates;
   const auto run = [&fates](std::uint64_t from, std::uint64_t to,
                             std::int64_t limit) {
-    WorkerPool pool(
-        {.workers = 2, .job_real_ns = limit, .worker_bytes = kWorkerBytes},
-        Misbehave);
+    WorkerPool pool({.workers = 2,
+                     .job_timeout_ns = limit,
+                     .max_worker_bytes = kWorkerBytes},
+                    RunFaultyJob);
     pool.Run(
         [&]() -> std::optional<std::uint64_t> {
           if (from == to) return std::nullopt;
           return from++;
         },
-        [&](const JobResult& r) { fates[r.job] = r.fate; },
+        [&](const JobResult& r) { fates[r.job] = r.outcome; },
         [] { return true; });
   };
   run(kReturnOutput, kSleepLong, kLongTimeoutNs);
-  run(kSleepLong, kJobs, kHangNs);
+  run(kSleepLong, kJobs, kHangTimeoutNs);
   const bool good = fates[kReturnOutput] == JobOutcome::kCompleted &&
                     fates[kAbort] == JobOutcome::kCrashed &&
                     fates[kSleepLong] == JobOutcome::kHung &&
@@ -234,7 +237,7 @@ Diagnosis CheckWorkers() {
 }
 
 Diagnosis CheckStoredDigests() {
-  const std::string tree = FindTree();
+  const std::string tree = FindSourceTree();
   const auto text = ReadFile(tree + "/tests/golden/digests.txt");
   if (tree.empty() || !text.ok()) {
     return {Health::kUnknown, "digests",
@@ -248,7 +251,7 @@ Diagnosis CheckStoredDigests() {
     const auto seed = row.size() == 3 ? ParseSeed(row[1]) : std::nullopt;
     std::uint64_t digest = 0;
     if (!seed || !absl::SimpleHexAtoi(row[2], &digest)) continue;
-    const auto loaded = Load(absl::StrCat(tree, "/", row[0]), {});
+    const auto loaded = LoadScenarioFile(absl::StrCat(tree, "/", row[0]), {});
     if (!loaded.ok())
       return PassOrFail(false, "digests", row[0] + " cannot be loaded");
     ++checked;

@@ -11,14 +11,14 @@
 namespace wringer::sim {
 
 enum class Health : std::uint8_t {
-  kFact,  // information only
+  kInfo,  // information only
   kGood,
   kUnknown,  // the check could not run here; `text` says why
   kBad,
 };
 
 struct Diagnosis {
-  Health health = Health::kFact;
+  Health health = Health::kInfo;
   std::string name;
   std::string text;
   ExitCode code = kSelfTestFailed;  // exit code if the check failed
@@ -29,7 +29,7 @@ Diagnosis BuildFacts();
 // Cores, memory, and the versions of the compilers, of cmake and of git.
 std::vector<Diagnosis> MachineFacts();
 // Checks that two runs of one seed have the same digest.
-Diagnosis CheckRepeat();
+Diagnosis CheckDeterminism();
 // Checks that each kind of fault has an effect, and that the ledger reports no
 // effect when the fault is disabled.
 std::vector<Diagnosis> CheckFaultKinds();

@@ -72,7 +72,7 @@ Scenario ScenarioForCheck(FaultKind kind) {
       // Only Raft groups can change their members.
       Kv(scenario).replication.model = ReplicationModel::kRaft;
       scenario.cluster.config_service = ConfigServiceKind::kNone;
-      fault.membership = MembershipAction::kTransferLeader;
+      fault.membership_action = MembershipAction::kTransferLeader;
       fault.duration.reset();
       break;
     case FaultKind::kSplitShard:
@@ -123,11 +123,12 @@ FaultCheck CheckFault(FaultKind kind) {
   check.effect = check.had_effect
                      ? entry.effect.text
                      : std::string(FaultVerdictName(entry.verdict()));
-  options.inert = kind;
+  options.disabled_fault_kind = kind;
   const auto inert = Run(scenario, options);
   if (!inert.ok()) return check;
-  const std::vector<FaultKind> without_effect = inert->ledger.WithoutEffect();
-  check.inert_noticed = absl::c_linear_search(without_effect, kind);
+  const std::vector<FaultKind> without_effect =
+      inert->ledger.KindsWithoutEffect();
+  check.no_effect_when_disabled = absl::c_linear_search(without_effect, kind);
   return check;
 }
 

@@ -15,8 +15,9 @@ namespace wringer::sim {
 struct FaultCheck {
   bool had_effect = false;  // the fault had an effect, according to the ledger
   std::string effect;       // "214 messages dropped", or why the check failed
-  bool inert_noticed = false;  // when disabled, the ledger reports no effect
-  bool ok() const { return had_effect && inert_noticed; }
+  // When disabled, the ledger reports no effect.
+  bool no_effect_when_disabled = false;
+  bool ok() const { return had_effect && no_effect_when_disabled; }
 };
 
 // All kinds except kHeal, which only ends other faults.

@@ -40,7 +40,7 @@ void AddConfigLossRemark(const JudgedRun& run, Lines* lines) {
 // Reports how long writes waited for the storage engine, if that was more
 // than 1% of the load's duration.
 void AddStallRemark(const JudgedRun& run, Lines* lines) {
-  const std::map<NodeId, Nanos>& stalled = Kv(run.result).stalled;
+  const std::map<NodeId, Nanos>& stalled = Kv(run.result).write_stall_time;
   const auto most = std::ranges::max_element(
       stalled, {}, [](const auto& one) { return one.second; });
   if (most == stalled.end() || most->second * 100 <= run.result.load_ended)
@@ -61,12 +61,13 @@ std::string KeptLogText(const Scenario& scenario, const RunResult& result) {
   NodeId node;
   std::uint64_t received = 0;
   for (const NodeCurve& curve : result.curves.nodes) {
-    for (const std::uint64_t bytes : curve.log) {
+    for (const std::uint64_t bytes : curve.log_bytes) {
       if (bytes <= longest) continue;
       longest = bytes;
       node = curve.node;
     }
-    for (const NodeWork& work : curve.work) received += work.received;
+    for (const NodeWork& work : curve.work)
+      received += work.snapshot_bytes_received;
   }
   if (node == kNoNode) return "";
   return absl::StrCat(
@@ -88,9 +89,9 @@ std::string SnapshotsText(const RunResult& result) {
   }
   if (count < 5 + result.ledger.entries().size()) return "";
   for (const NodeCurve& curve : result.curves.nodes) {
-    const Nanos busy = result.curves.bucket *
+    const Nanos busy = result.curves.bucket_width *
                        absl::c_count_if(curve.work, [](const NodeWork& work) {
-                         return work.received > 0;
+                         return work.snapshot_bytes_received > 0;
                        });
     if (4 * busy < result.load_ended) continue;
     return absl::StrCat("replicas needed ", Pluralize(count, "snapshot"),
@@ -112,7 +113,7 @@ std::string KvExplainer::Describe(const JudgedRun& run,
   std::vector<std::string> parts;
   if (held || conflicts.lost > 0) {
     parts.push_back(absl::StrCat(
-        conflicts.lost, " of ", conflicts.answered,
+        conflicts.lost, " of ", conflicts.acknowledged,
         " acknowledged writes were overwritten by concurrent writes"));
   }
   if (conflicts.changes > 0 && (held || conflicts.changes_missing > 0)) {
@@ -129,8 +130,8 @@ std::string KvExplainer::Describe(const JudgedRun& run,
                                  Pluralize(conflicts.dropped, "value"),
                                  " in favor of concurrent versions"));
   }
-  if (conflicts.revived > 0) {
-    parts.push_back(Pluralize(conflicts.revived, "value") +
+  if (conflicts.resurrected > 0) {
+    parts.push_back(Pluralize(conflicts.resurrected, "value") +
                     " reappeared after being overwritten");
   }
   return absl::StrJoin(parts, "; ");

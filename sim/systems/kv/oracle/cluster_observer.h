@@ -38,14 +38,16 @@ class ClusterObserver : public Oracle {
 // Tells a RunObserver when nodes start and stop.
 class LifecycleRelay final : public Oracle {
  public:
-  explicit LifecycleRelay(RunObserver* to) : to_(to) {}
-  void OnBoot(NodeId node, Incarnation) override { to_->OnNodeStarted(node); }
+  explicit LifecycleRelay(RunObserver* to) : observer_(to) {}
+  void OnBoot(NodeId node, Incarnation) override {
+    observer_->OnNodeStarted(node);
+  }
   void OnDeath(const NodeCrashEvent& death) override {
-    to_->OnNodeStopped(death);
+    observer_->OnNodeStopped(death);
   }
 
  private:
-  RunObserver* const to_;
+  RunObserver* const observer_;
 };
 
 }  // namespace wringer::sim

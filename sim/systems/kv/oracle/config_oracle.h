@@ -30,17 +30,17 @@ bool MajoritiesIntersect(const std::vector<NodeId>& a,
 
 class ConfigOracle final : public Oracle {
  public:
-  explicit ConfigOracle(FindingLog* log) : log_(log) {}
+  explicit ConfigOracle(FindingLog* log) : findings_(log) {}
 
-  void OnView(const replica::ViewInstalled& installed) override;
-  void OnRole(const replica::RoleChanged& change) override {
+  void OnViewInstalled(const replica::ViewInstalled& installed) override;
+  void OnRoleChanged(const replica::RoleChanged& change) override {
     SetLeads(change.node, change.role == replication::Role::kLeader);
   }
   void OnDeath(const NodeCrashEvent& death) override {
     SetLeads(death.node, false);
   }
   void OnEntriesLost(Term) override {
-    if (!views_.empty()) maybe_forgotten_ = views_.rbegin()->first;
+    if (!views_.empty()) maybe_forgotten_epoch_ = views_.rbegin()->first;
   }
   void AfterEvent(NodeId node, const replication::Status* status) {
     Leader* const leader = leaders_.Find(node);
@@ -49,32 +49,35 @@ class ConfigOracle final : public Oracle {
   }
 
   // Set if a config service lost data and then granted an epoch a second time.
-  // The value is the number of findings in `log_` at that moment. Later
+  // The value is the number of findings in `findings_` at that moment. Later
   // findings prove nothing, because all rules assume that epochs are unique.
-  std::optional<std::size_t> before_regrant() const { return before_regrant_; }
+  std::optional<std::size_t> findings_before_regrant() const {
+    return findings_before_regrant_;
+  }
 
  private:
   struct Voters {
     Term term;
     std::uint64_t version = 0;
-    std::vector<NodeId> old;
+    std::vector<NodeId> current;
     std::vector<NodeId> next;  // empty unless in a joint configuration
   };
   struct Leader {
     bool leads = false;
-    Voters seen{};  // term 0: none seen yet
+    Voters last_voters{};  // term 0: none seen yet
   };
   void SetLeads(NodeId node, bool leads);
   void CheckLeader(NodeId node, const replication::Status& status,
                    Leader* leader);
   static bool QuorumsIntersect(const Voters& a, const Voters& b);
-  void CheckStep(NodeId node, const replication::ClusterView& before,
-                 const replication::ClusterView& view);
+  void CheckViewChange(NodeId node, const replication::ClusterView& before,
+                       const replication::ClusterView& view);
 
-  FindingLog* const log_;
+  FindingLog* const findings_;
   std::map<Epoch, replication::ClusterView> views_;
-  Epoch maybe_forgotten_;  // the service may have lost the views up to this one
-  std::optional<std::size_t> before_regrant_;
+  // The service may have lost the views up to this one.
+  Epoch maybe_forgotten_epoch_;
+  std::optional<std::size_t> findings_before_regrant_;
   ByNode<Leader> leaders_;
 };
 

@@ -37,7 +37,7 @@ class CorruptionOracle final : public Oracle {
       : nodes_(std::move(nodes)),
         power_loss_safe_(safe),
         has_hidden_losses_(std::move(has_hidden_losses)),
-        log_(log) {}
+        findings_(log) {}
 
   void OnDiskCorrupted(NodeId node) override { MarkCorrupt(node); }
   // A failed write or sync loses only unsynced data. The running engine may
@@ -45,29 +45,31 @@ class CorruptionOracle final : public Oracle {
   void OnDiskError(NodeId node, bool read) override {
     if (read) return;
     if (!power_loss_safe_) return MarkCorrupt(node);
-    write_failed_.insert(node);
+    nodes_with_failed_write_.insert(node);
     ever_corrupted_ = true;
   }
   void OnDeath(const NodeCrashEvent& death) override {
     // A wipe removes the corruption. But if the node dies while it discards
     // corrupt data, it may find the corruption again.
-    const bool erased = death.disk_wiped && !quarantined_.contains(death.node);
-    if (erased) corrupt_.erase(death.node);
-    quarantined_.erase(death.node);
+    const bool erased =
+        death.disk_wiped && !quarantined_nodes_.contains(death.node);
+    if (erased) corrupt_nodes_.erase(death.node);
+    quarantined_nodes_.erase(death.node);
     // The node will read its disk again, and must find no corruption.
-    if (!corrupt_.contains(death.node)) log_->Checked(Rule::kDamage);
-    scrubbed_.erase(death.node);
-    write_failed_.erase(death.node);
+    if (!corrupt_nodes_.contains(death.node))
+      findings_->MarkChecked(Rule::kDamage);
+    scrub_states_.erase(death.node);
+    nodes_with_failed_write_.erase(death.node);
     if (death.power_lost && !power_loss_safe_) MarkCorrupt(death.node);
   }
   void OnStateLost(NodeId node, const absl::Status& damage) override {
-    quarantined_.insert(node);
+    quarantined_nodes_.insert(node);
     CheckCorruption(node, damage);
   }
   // A replica that cannot restore its data from others halts instead.
   void OnHalted(const replica::ReplicaHalted& halted) override {
     if (!absl::IsDataLoss(halted.why) || halted.diverged) return;
-    if (quarantined_.contains(halted.node))
+    if (quarantined_nodes_.contains(halted.node))
       return;  // OnStateLost has checked it
     CheckCorruption(halted.node, halted.why);
   }
@@ -78,61 +80,67 @@ class CorruptionOracle final : public Oracle {
         std::any_of(nodes_.begin(), nodes_.end(), has_hidden_losses_)) {
       return;
     }
-    log_->Add(node, "snapshot",
-              absl::StrCat("rejected a replica snapshot although no fault had "
-                           "corrupted a disk: ",
-                           why.message()));
+    findings_->Add(
+        node, "snapshot",
+        absl::StrCat("rejected a replica snapshot although no fault had "
+                     "corrupted a disk: ",
+                     why.message()));
   }
-  void OnInstalled(const replica::SnapshotInstalledAt&) override {
-    if (!ever_corrupted_) log_->Checked(Rule::kSnapshot);
+  void OnSnapshotInstalled(const replica::SnapshotInstallFinished&) override {
+    if (!ever_corrupted_) findings_->MarkChecked(Rule::kSnapshot);
   }
   void OnCorruptionScrubbed(NodeId node) override {
-    log_->Checked(Rule::kScrub);
-    scrubbed_[node].now = true;
+    findings_->MarkChecked(Rule::kScrub);
+    scrub_states_[node].step_read_corruption = true;
   }
   void OnScrubbed(NodeId node) override {
-    const auto scrub = scrubbed_.find(node);
-    if (scrub == scrubbed_.end() || !scrub->second.now) return;
-    scrub->second.now = false;
-    if (++scrub->second.missed != kMaxMissed) return;
-    log_->Add(node, "scrub",
-              absl::StrCat("scrubbed corrupt data ", kMaxMissed,
-                           " times without detecting it"));
+    const auto scrub = scrub_states_.find(node);
+    if (scrub == scrub_states_.end() || !scrub->second.step_read_corruption)
+      return;
+    scrub->second.step_read_corruption = false;
+    if (++scrub->second.missed_steps != kMaxScrubMisses) return;
+    findings_->Add(node, "scrub",
+                   absl::StrCat("scrubbed corrupt data ", kMaxScrubMisses,
+                                " times without detecting it"));
   }
 
  private:
   // A scrub may ignore corruption of bytes that are no longer in use, so allow
   // a few misses.
-  static constexpr int kMaxMissed = 3;
-  struct Scrub {
-    bool now = false;  // the current step has read corrupted bytes
-    int missed = 0;    // steps that read corruption but did not report it
+  static constexpr int kMaxScrubMisses = 3;
+  struct ScrubState {
+    // The current step has read corrupted bytes.
+    bool step_read_corruption = false;
+    int missed_steps = 0;  // steps that read corruption but did not report it
   };
 
   void CheckCorruption(NodeId node, const absl::Status& damage) {
-    if (corrupt_.contains(node) || write_failed_.contains(node)) return;
+    if (corrupt_nodes_.contains(node) ||
+        nodes_with_failed_write_.contains(node))
+      return;
     if (has_hidden_losses_(node)) return;
-    log_->Add(
+    findings_->Add(
         node, "damage",
         absl::StrCat(
             "found corrupt data although no fault had corrupted its disk: ",
             damage.message()));
   }
   void MarkCorrupt(NodeId node) {
-    corrupt_.insert(node);
+    corrupt_nodes_.insert(node);
     ever_corrupted_ = true;
   }
 
   const std::vector<NodeId> nodes_;
   const bool power_loss_safe_;
   const std::function<bool(NodeId)> has_hidden_losses_;
-  FindingLog* const log_;
-  std::set<NodeId> corrupt_;  // nodes with a disk that a fault has corrupted
-  std::set<NodeId> write_failed_;  // since their boot
+  FindingLog* const findings_;
+  // Nodes with a disk that a fault has corrupted.
+  std::set<NodeId> corrupt_nodes_;
+  std::set<NodeId> nodes_with_failed_write_;  // since their boot
   bool ever_corrupted_ = false;
-  std::set<NodeId>
-      quarantined_;  // nodes that found corruption since their boot
-  std::map<NodeId, Scrub> scrubbed_;
+  // Nodes that found corruption since their boot.
+  std::set<NodeId> quarantined_nodes_;
+  std::map<NodeId, ScrubState> scrub_states_;
 };
 
 }  // namespace wringer::sim

@@ -21,23 +21,23 @@ namespace wringer::sim {
 class FenceOracle final : public Oracle {
  public:
   FenceOracle(const OracleGuarantees& promises, FindingLog* log)
-      : guarantees_(promises), log_(log) {}
+      : guarantees_(promises), findings_(log) {}
 
-  void OnPromise(const replica::PromisingMessageSent& promise) override;
-  void OnRole(const replica::RoleChanged& role) override;
+  void OnPromise(const replica::PromiseSent& promise) override;
+  void OnRoleChanged(const replica::RoleChanged& role) override;
   // Reset at every boot. Incarnation numbers cannot identify a boot, because
   // they start again after a wipe.
   void OnBoot(NodeId node, Incarnation) override {
     current_epochs_.erase(node);
   }
-  void OnView(const replica::ViewInstalled& installed) override;
+  void OnViewInstalled(const replica::ViewInstalled& installed) override;
 
  private:
   const OracleGuarantees guarantees_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   std::map<Term, NodeId> acknowledged_by_;
   std::map<NodeId, Term> current_epochs_;  // latest epoch since the last boot
-  std::map<Term, NodeId> granted_;
+  std::map<Term, NodeId> primary_by_epoch_;
 };
 
 }  // namespace wringer::sim

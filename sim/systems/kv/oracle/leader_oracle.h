@@ -15,27 +15,27 @@ namespace wringer::sim {
 class LeaderOracle final : public Oracle {
  public:
   LeaderOracle(const OracleGuarantees& promises, FindingLog* log)
-      : guarantees_(promises), log_(log) {}
+      : guarantees_(promises), findings_(log) {}
 
-  void OnRole(const replica::RoleChanged& role) override;
-  void OnPromise(const replica::PromisingMessageSent& sent) override;
+  void OnRoleChanged(const replica::RoleChanged& role) override;
+  void OnPromise(const replica::PromiseSent& sent) override;
   void OnDeath(const NodeCrashEvent& death) override;
   void OnDiskCorrupted(NodeId node) override {
-    replicas_[node].greatest = replicas_[node].promised = Term();
+    replicas_[node].max_led_term = replicas_[node].max_promised_term = Term();
   }
   void OnEntriesLost(Term term) override { leaders_.erase(term); }
 
  private:
   struct Replica {
-    Term greatest;     // highest term in which it acted as leader
-    Term promised;     // highest term in which it led and sent a promise
-    Term term;         // its current term; valid while `leads`
-    MetaVersion meta;  // the hard state version that made it leader
+    Term max_led_term;       // highest term in which it acted as leader
+    Term max_promised_term;  // highest term in which it led and sent a promise
+    Term term;               // its current term; valid while `leads`
+    MetaVersion meta_version;  // the hard state version that made it leader
     bool leads = false;
   };
 
   const OracleGuarantees guarantees_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   std::map<Term, NodeId> leaders_;
   ByNode<Replica> replicas_;
 };

@@ -17,27 +17,30 @@ std::string RemainingText(Nanos left) {
 
 }  // namespace
 
-void LeaseOracle::OnView(const replica::ViewInstalled& installed) {
+void LeaseOracle::OnViewInstalled(const replica::ViewInstalled& installed) {
   const replication::ClusterView& view = *installed.view;
-  if (view.epoch <= newest_) return;
-  newest_ = view.epoch;
+  if (view.epoch <= newest_epoch_) return;
+  newest_epoch_ = view.epoch;
   if (view.primary == kNoNode) return;
   for (const NodeId holder : holders_) {
-    const bool may = shared_ ? absl::c_binary_search(view.in_sync, holder)
-                             : holder == view.primary;
+    const bool may = leases_are_shared_
+                         ? absl::c_binary_search(view.in_sync, holder)
+                         : holder == view.primary;
     const Nanos left = may ? 0 : probe_->LeaseLeft(holder);
     if (left <= 0) continue;
-    log_->Add(installed.node, "lease",
-              absl::StrCat(shared_ ? "changed the chain of " : "appointed ",
-                           NodeName(view.primary), " while ", NodeName(holder),
-                           " holds a lease for ", RemainingText(left)));
+    findings_->Add(
+        installed.node, "lease",
+        absl::StrCat(
+            leases_are_shared_ ? "changed the chain of " : "appointed ",
+            NodeName(view.primary), " while ", NodeName(holder),
+            " holds a lease for ", RemainingText(left)));
   }
 }
 
 void LeaseOracle::OnClockDrift(std::int64_t ppm) {
   if (std::abs(ppm) <= drift_bound_) return;
   clocks_within_bound_ = false;
-  log_->TurnOff({Rule::kLease}, Waiver::kBeyondDesign);
+  findings_->TurnOff({Rule::kLease}, Waiver::kBeyondDesign);
   holders_.clear();
 }
 
@@ -47,10 +50,10 @@ void LeaseOracle::AfterEvent(const EventRecord& event) {
     holders_.erase(event.node);
     return;
   }
-  ++checked_;
-  log_->Checked(Rule::kLease);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kLease);
   holders_.insert(event.node);
-  if (holders_.size() < 2 || shared_) return;
+  if (holders_.size() < 2 || leases_are_shared_) return;
   for (auto it = holders_.begin(); it != holders_.end();) {
     const NodeId other = *it;
     if (other == event.node) {
@@ -62,9 +65,9 @@ void LeaseOracle::AfterEvent(const EventRecord& event) {
       it = holders_.erase(it);
       continue;
     }
-    log_->Add(event.node, "lease",
-              absl::StrCat("holds a lease while ", NodeName(other),
-                           " holds one for ", RemainingText(left)));
+    findings_->Add(event.node, "lease",
+                   absl::StrCat("holds a lease while ", NodeName(other),
+                                " holds one for ", RemainingText(left)));
     ++it;
   }
 }

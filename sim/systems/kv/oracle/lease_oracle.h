@@ -26,23 +26,23 @@ class LeaseOracle final : public Oracle, public WorldObserver {
   // must not remove a holder from the in-sync set.
   LeaseOracle(const OracleGuarantees& promises, const ReplicaProbe* probe,
               FindingLog* log)
-      : shared_(promises.shared_leases),
+      : leases_are_shared_(promises.shared_leases),
         drift_bound_(promises.drift_bound),
         probe_(probe),
-        log_(log) {}
+        findings_(log) {}
 
-  void OnView(const replica::ViewInstalled& installed) override;
+  void OnViewInstalled(const replica::ViewInstalled& installed) override;
   void OnClockDrift(std::int64_t ppm) override;
   void AfterEvent(const EventRecord& event) override;
 
  private:
-  const bool shared_;
+  const bool leases_are_shared_;
   const std::int64_t drift_bound_;
   bool clocks_within_bound_ = true;
   const ReplicaProbe* const probe_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   // The newest epoch seen. Members report older epochs again after a boot.
-  Epoch newest_;
+  Epoch newest_epoch_;
   // Nodes that held a lease at their last event; it may have expired since.
   std::set<NodeId> holders_;
 };

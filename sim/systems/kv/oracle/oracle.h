@@ -2,7 +2,7 @@
 // and may inspect them between events, but never changes them.
 //
 // An oracle schedules nothing and draws no random numbers, so a run has the
-// same digest with and without it. Each violation becomes a Finding.
+// same digest with and without it. Each violation becomes a OracleViolation.
 #ifndef WR_SIM_SYSTEMS_KV_ORACLE_ORACLE_H_
 #define WR_SIM_SYSTEMS_KV_ORACLE_ORACLE_H_
 
@@ -51,24 +51,24 @@ class FindingLog {
     AddAt(world_->scenario_now(), node, rule, std::move(text), entry, subject);
   }
   // Call it where a violation of the rule would have been found.
-  void Checked(Rule rule) { uses_[std::size_t(rule)].checked = true; }
+  void MarkChecked(Rule rule) { rule_usage_[std::size_t(rule)].checked = true; }
   // Call it when an oracle stops checking these rules for the rest of the run.
   void TurnOff(std::initializer_list<Rule> rules, Waiver why) {
     for (const Rule rule : rules) {
-      std::optional<Waiver>& off = uses_[std::size_t(rule)].off;
+      std::optional<Waiver>& off = rule_usage_[std::size_t(rule)].waiver;
       off = off.value_or(why);
     }
   }
-  const OracleUses& uses() const { return uses_; }
-  const std::vector<Finding>& findings() const { return findings_; }
+  const RuleCheckStatuses& rule_usage() const { return rule_usage_; }
+  const std::vector<OracleViolation>& findings() const { return findings_; }
   std::uint64_t total() const { return total_; }
 
  private:
   static constexpr std::size_t kMaxFindings = 64;
   const World* world_;
-  std::vector<Finding> findings_;
+  std::vector<OracleViolation> findings_;
   std::uint64_t total_ = 0;
-  OracleUses uses_;
+  RuleCheckStatuses rule_usage_;
 };
 
 // A group answered a client: it read or wrote `keys`, at index `at` of its log.
@@ -76,7 +76,7 @@ struct KeysServed {
   NodeId node;
   GroupId group;
   shard::KeyRange keys;
-  ShardEpoch routed;  // epoch of the client's routing table
+  ShardEpoch routing_epoch;  // epoch of the client's routing table
   LogIndex at;
   OpId query{};  // 0 if it was no query
 };
@@ -141,10 +141,10 @@ class Oracle : public replica::ReplicaObserver {
   virtual void OnServed(const KeysServed&) {}
 
   // How often the oracle has checked its rule; 0 if it does not count that.
-  std::uint64_t checked() const { return checked_; }
+  std::uint64_t check_count() const { return check_count_; }
 
  protected:
-  std::uint64_t checked_ = 0;
+  std::uint64_t check_count_ = 0;
 };
 
 }  // namespace wringer::sim

@@ -21,18 +21,18 @@ struct OracleGuarantees {
   // Each backup that counts as in sync holds every acknowledged write.
   bool in_sync_holds_all = false;
   // There is only one replica, so data in a bad sector is lost. The node cannot
-  // detect that the end of its log is missing (LogStore::proven), and writes
-  // other entries there.
-  bool only_copy = false;
+  // detect that the end of its log is missing (LogStore::loss_detectable_upto),
+  // and writes other entries there.
+  bool is_single_replica = false;
   // A snapshot never replaces a newer state of a replica.
-  bool state_advances = true;
+  bool state_is_monotonic = true;
   // At most one leader in a term or epoch.
   bool one_leader = true;
   // A replica stores a term on disk before it leads in it. If false, the term
   // is durable only from the replica's first promise as leader.
   bool stores_term_first = true;
   // Leases are used, and every clock is within `drift_bound` until a fault.
-  bool leases = false;
+  bool uses_leases = false;
   std::int64_t drift_bound = 0;  // the drift that leases assume, in ppm
   // Each replica in sync holds a lease, not only the leader.
   bool shared_leases = false;
@@ -42,10 +42,10 @@ struct OracleGuarantees {
 
 // What a leaderless design promises about the copies of a key.
 struct CopyGuarantees {
-  std::size_t n = 0;         // owners of a key
-  std::size_t w = 0;         // copies before a write is acknowledged
-  std::size_t r = 0;         // owners that a workload read queries
-  bool hints_count = false;  // a hint counts as one of the `w` copies
+  std::size_t n = 0;                   // owners of a key
+  std::size_t w = 0;                   // copies before a write is acknowledged
+  std::size_t r = 0;                   // owners that a workload read queries
+  bool hints_count_as_copies = false;  // a hint counts as one of the `w` copies
   Nanos hint_ttl = 0;
   bool synced = true;  // a copy survives a power loss
   // Versions are taken from the clocks of the nodes.
@@ -53,11 +53,11 @@ struct CopyGuarantees {
   // Each region accepts writes independently, so writes may conflict.
   bool leaders_by_region = false;
   // If two writes are concurrent, both values are kept.
-  bool keeps_concurrent = false;
+  bool keeps_siblings = false;
 
   // True if a write first reads from `r` owners, as with the version schemes
   // kAbd, kKeep and kMerge.
-  bool WritesReadFirst() const { return !clock_versions || keeps_concurrent; }
+  bool WritesReadFirst() const { return !clock_versions || keeps_siblings; }
 };
 
 }  // namespace wringer::sim

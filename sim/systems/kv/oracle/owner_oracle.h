@@ -28,7 +28,7 @@ class OwnerOracle final : public Oracle {
   // `table` is the initial assignment of ranges to groups.
   OwnerOracle(const shard::Table& table, FindingLog* log);
 
-  void OnOwnership(const replica::OwnershipChanged& change) override;
+  void OnOwnershipChanged(const replica::OwnershipChanged& change) override;
   // Called when the directory's table has changed.
   void OnTable(const shard::Table& table);
   // Called when no shard is moving any more.
@@ -38,7 +38,7 @@ class OwnerOracle final : public Oracle {
   // A group that has lost entries may own a range again that it had given away.
   // So the oracle stops checking, unless no range has been frozen yet.
   void OnEntriesLost(Term) override {
-    if (!frozen_.empty()) TurnOff(Waiver::kSilentLoss);
+    if (!frozen_contents_.empty()) TurnOff(Waiver::kSilentLoss);
   }
   // The replicas of a group may now disagree about what it owns.
   void OnTermReused(Term) override { TurnOff(Waiver::kSilentLoss); }
@@ -48,11 +48,11 @@ class OwnerOracle final : public Oracle {
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kOneOwner, Rule::kServed, Rule::kShardMove}, why);
+    findings_->TurnOff({Rule::kOneOwner, Rule::kServed, Rule::kShardMove}, why);
   }
 
   struct Group {
-    LogIndex at;  // index of the newest change
+    LogIndex last_change_index;  // index of the newest change
     shard::Ownership owned;
     // What the group owned after it stopped serving a range (freeze) or
     // received one (grant), by log index.
@@ -60,13 +60,15 @@ class OwnerOracle final : public Oracle {
   };
   void CheckContents(const replica::OwnershipChanged& change);
   void CheckRow(const shard::Row& row);
-  void CheckAgainst(NodeId node, GroupId group, const Group& changed);
+  void CheckAgainstOtherGroups(NodeId node, GroupId group,
+                               const Group& changed);
 
-  FindingLog* const log_;
+  FindingLog* const findings_;
   bool enabled_ = true;
   shard::Table table_;  // the directory's table
   std::map<GroupId, Group> groups_;
-  std::map<ShardEpoch, shard::Contents> frozen_;  // by the move's epoch
+  // By the move's epoch.
+  std::map<ShardEpoch, shard::RangeSummary> frozen_contents_;
 };
 
 }  // namespace wringer::sim

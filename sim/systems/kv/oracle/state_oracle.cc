@@ -5,28 +5,28 @@
 #include "sim/systems/kv/oracle/position_text.h"
 
 namespace wringer::sim {
-StateOracle::Slot& StateOracle::At(LogIndex index) {
+StateOracle::AppliedEntry& StateOracle::AppliedEntryAt(LogIndex index) {
   WR_CHECK(index.value() > 0);
   const auto i = std::size_t{index.value() - 1};
-  if (i >= slots_.size()) slots_.resize(i + 1);
-  return slots_[i];
+  if (i >= applied_entries_.size()) applied_entries_.resize(i + 1);
+  return applied_entries_[i];
 }
 
 void StateOracle::OnApplied(const replica::EntryApplied& applied) {
-  ++checked_;
+  ++check_count_;
   CheckCursor(applied);
   if (applied.node == guarantees_.witness) return;
-  Slot& slot = At(applied.position.index);
+  AppliedEntry& slot = AppliedEntryAt(applied.position.index);
   const bool known = slot.term != Term();
   const bool same = known && slot.term == applied.position.term &&
                     slot.payload_hash == applied.payload_hash;
-  if (known) log_->Checked(Rule::kLog);
+  if (known) findings_->MarkChecked(Rule::kLog);
   // With cluster.server_tuning, the digest is always 0.
-  if (same && applied.state_digest != 0) log_->Checked(Rule::kState);
+  if (same && applied.state_digest != 0) findings_->MarkChecked(Rule::kState);
   if (known && !same &&
-      (final_ ||
-       (slot.term == applied.position.term && !reused_.contains(slot.term)))) {
-    log_->Add(
+      (applied_is_final_ || (slot.term == applied.position.term &&
+                             !reused_terms_.contains(slot.term)))) {
+    findings_->Add(
         applied.node, "log",
         absl::StrCat("applied ", PositionText(applied.position), ", but ",
                      slot.node == applied.node ? "it" : NodeName(slot.node),
@@ -34,11 +34,13 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
                      slot.term.value(), " (State Machine Safety)"),
         applied.position.index);
   }
-  if (same && slot.state_digest != applied.state_digest && reused_.empty()) {
-    log_->Add(applied.node, "state",
-              absl::StrCat("has a different state than ", NodeName(slot.node),
-                           " after applying ", PositionText(applied.position)),
-              applied.position.index);
+  if (same && slot.state_digest != applied.state_digest &&
+      reused_terms_.empty()) {
+    findings_->Add(
+        applied.node, "state",
+        absl::StrCat("has a different state than ", NodeName(slot.node),
+                     " after applying ", PositionText(applied.position)),
+        applied.position.index);
   }
   if (!same) {
     slot = {.term = applied.position.term,
@@ -51,43 +53,45 @@ void StateOracle::OnApplied(const replica::EntryApplied& applied) {
 void StateOracle::CheckCursor(const replica::EntryApplied& applied) {
   const auto cursor = std::exchange(cursors_[applied.node], applied.position);
   if (!cursor.has_value()) return;
-  log_->Checked(Rule::kFence);
+  findings_->MarkChecked(Rule::kFence);
   const LogPosition before = *cursor;
   if (applied.position.index != before.index.next()) {
-    log_->Add(applied.node, "fence",
-              absl::StrCat("applied ", PositionText(applied.position),
-                           before.index == LogIndex()
-                               ? " to an empty state"
-                               : " directly after " + PositionText(before),
-                           applied.position.index > before.index
-                               ? ", skipping the entries in between"
-                               : ", moving backwards in its log"),
-              applied.position.index);
+    findings_->Add(applied.node, "fence",
+                   absl::StrCat("applied ", PositionText(applied.position),
+                                before.index == LogIndex()
+                                    ? " to an empty state"
+                                    : " directly after " + PositionText(before),
+                                applied.position.index > before.index
+                                    ? ", skipping the entries in between"
+                                    : ", moving backwards in its log"),
+                   applied.position.index);
   } else if (applied.position.term < before.term) {
-    log_->Add(applied.node, "fence",
-              absl::StrCat("applied ", PositionText(applied.position),
-                           " after ", PositionText(before)),
-              applied.position.index);
+    findings_->Add(applied.node, "fence",
+                   absl::StrCat("applied ", PositionText(applied.position),
+                                " after ", PositionText(before)),
+                   applied.position.index);
   }
 }
 
-void StateOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
+void StateOracle::OnSnapshotInstalled(
+    const replica::SnapshotInstallFinished& installed) {
   const auto cursor =
       std::exchange(cursors_[installed.node], installed.position);
-  if (guarantees_.state_advances && cursor && installed.position < *cursor) {
-    log_->Add(installed.node, "state",
-              absl::StrCat("installed a snapshot as of ",
-                           PositionText(installed.position),
-                           ", although it had already applied ",
-                           PositionText(*cursor)),
-              installed.position.index);
+  if (guarantees_.state_is_monotonic && cursor &&
+      installed.position < *cursor) {
+    findings_->Add(installed.node, "state",
+                   absl::StrCat("installed a snapshot as of ",
+                                PositionText(installed.position),
+                                ", although it had already applied ",
+                                PositionText(*cursor)),
+                   installed.position.index);
   }
   if (installed.position.index == LogIndex()) return;
   if (installed.node == guarantees_.witness) return;
-  const Slot& slot = At(installed.position.index);
+  const AppliedEntry& slot = AppliedEntryAt(installed.position.index);
   if (slot.term == installed.position.term &&
-      slot.state_digest != installed.state_digest && reused_.empty()) {
-    log_->Add(
+      slot.state_digest != installed.state_digest && reused_terms_.empty()) {
+    findings_->Add(
         installed.node, "state",
         absl::StrCat("installed a snapshot as of ",
                      PositionText(installed.position),

@@ -30,14 +30,17 @@ class ClusterCopyRecorder::GroupObserver final : public Oracle {
   void OnAppended(const replica::EntriesAppended& appended) override {
     inspect_->Append(group_, appended);
   }
-  void OnInstalling(const replica::SnapshotInstalling& installing) override {
-    inspect_->Begin(installing.node, ReportBackgroundJob::kInstall);
+  void OnSnapshotInstalling(
+      const replica::SnapshotInstalling& installing) override {
+    inspect_->BeginBackgroundJob(installing.node,
+                                 ReportBackgroundJob::kInstall);
   }
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override {
     inspect_->Install(group_, installed);
   }
   void OnServing(const replica::ReplicaView& view) override {
-    inspect_->Serve(group_, view);
+    inspect_->NoteServing(group_, view);
   }
 
  private:
@@ -54,25 +57,27 @@ ClusterCopyRecorder::ClusterCopyRecorder(const std::vector<Entry>& entries,
 void ClusterCopyRecorder::OnTrace(const TraceLine& line) {
   if (line.in_preload) return;
   for (const auto& [word, kind] : kWorkTraceEvents) {
-    if (line.word != word) continue;
+    if (line.event_name != word) continue;
     if (absl::StartsWith(line.detail, "begins")) {
-      Begin(line.node, kind);
+      BeginBackgroundJob(line.node, kind);
     } else {
-      End(line.node, kind, std::string(line.detail));
+      EndBackgroundJob(line.node, kind, std::string(line.detail));
     }
   }
 }
 
-void ClusterCopyRecorder::Begin(NodeId node, ReportBackgroundJob::Kind kind) {
-  begun_.try_emplace({node, kind}, world_->scenario_now());
+void ClusterCopyRecorder::BeginBackgroundJob(NodeId node,
+                                             ReportBackgroundJob::Kind kind) {
+  job_start_times_.try_emplace({node, kind}, world_->scenario_now());
 }
 
-void ClusterCopyRecorder::End(NodeId node, ReportBackgroundJob::Kind kind,
-                              std::string detail) {
-  const auto begun = begun_.find({node, kind});
+void ClusterCopyRecorder::EndBackgroundJob(NodeId node,
+                                           ReportBackgroundJob::Kind kind,
+                                           std::string detail) {
+  const auto begun = job_start_times_.find({node, kind});
   const Nanos now = world_->scenario_now();
-  const Nanos from = begun == begun_.end() ? now : begun->second;
-  if (begun != begun_.end()) begun_.erase(begun);
+  const Nanos from = begun == job_start_times_.end() ? now : begun->second;
+  if (begun != job_start_times_.end()) job_start_times_.erase(begun);
   const auto place = absl::c_find(nodes_, node);
   if (place == nodes_.end() || background_tasks_.size() == kMaxBackgroundTasks)
     return;
@@ -85,22 +90,23 @@ void ClusterCopyRecorder::End(NodeId node, ReportBackgroundJob::Kind kind,
 }
 
 Oracle* ClusterCopyRecorder::AttachGroup(const InitialGroup& group) {
-  for (const NodeId node : group.nodes) Join(group.group, node);
-  groups_.push_back(std::make_unique<GroupObserver>(group.group, this));
-  return groups_.back().get();
+  for (const NodeId node : group.nodes) TrackReplica(group.group, node);
+  group_observers_.push_back(
+      std::make_unique<GroupObserver>(group.group, this));
+  return group_observers_.back().get();
 }
 
-void ClusterCopyRecorder::Join(GroupId group, NodeId node) {
+void ClusterCopyRecorder::TrackReplica(GroupId group, NodeId node) {
   first_group_.try_emplace(node, group);
-  for (Tracked& entry : entries_) {
+  for (TrackedEntry& entry : entries_) {
     if (entry.group == group) entry.copies.try_emplace(node);
   }
 }
 
-void ClusterCopyRecorder::Lose(Copy* copy, Nanos at, std::string how) {
+void ClusterCopyRecorder::MarkCopyLost(Copy* copy, Nanos at, std::string how) {
   if (copy->in_log && copy->durable_at >= 0 && copy->gone_at < 0) {
     copy->gone_at = at;
-    copy->end = std::move(how);
+    copy->loss_reason = std::move(how);
   }
   copy->was_in_log |= copy->in_log;
   copy->in_log = false;
@@ -110,19 +116,19 @@ void ClusterCopyRecorder::Append(GroupId group,
                                  const replica::EntriesAppended& appended) {
   const replication::LogEntry& first = appended.entries->front();
   const replication::LogEntry& last = appended.entries->back();
-  for (Tracked& entry : entries_) {
+  for (TrackedEntry& entry : entries_) {
     if (entry.group != group) continue;
     const LogPosition wanted = entry.position;
     Copy& copy = entry.copies[appended.node];
     // Appending an entry removes all old entries from its index on.
     if (first.index <= wanted.index) {
-      Lose(&copy, world_->scenario_now(), "discarded");
+      MarkCopyLost(&copy, world_->scenario_now(), "discarded");
       if (last.index < wanted.index) continue;
       const std::size_t at = wanted.index.value() - first.index.value();
       copy.in_log = (*appended.entries)[at].term == wanted.term;
     }
     if (!copy.in_log) continue;
-    entry.followed_by.insert({wanted.term, last.term});
+    entry.successor_terms.insert({wanted.term, last.term});
     if (copy.gone_at >= 0) {
       copy = Copy{.in_log = true};  // the entry is in the log again
     }
@@ -133,15 +139,15 @@ void ClusterCopyRecorder::Append(GroupId group,
 // tracked entry if its last term is the term of that entry, or of an entry that
 // came after it in some log.
 void ClusterCopyRecorder::Install(
-    GroupId group, const replica::SnapshotInstalledAt& installed) {
-  End(installed.node, ReportBackgroundJob::kInstall, "");
+    GroupId group, const replica::SnapshotInstallFinished& installed) {
+  EndBackgroundJob(installed.node, ReportBackgroundJob::kInstall, "");
   const Nanos now = world_->scenario_now();
-  for (Tracked& entry : entries_) {
+  for (TrackedEntry& entry : entries_) {
     if (entry.group != group) continue;
     if (installed.position.index < entry.position.index) continue;
     Copy& copy = entry.copies[installed.node];
-    if (!entry.followed_by.contains(installed.position.term)) {
-      Lose(&copy, now, "replaced");
+    if (!entry.successor_terms.contains(installed.position.term)) {
+      MarkCopyLost(&copy, now, "replaced");
     } else if (!copy.in_log || copy.durable_at < 0) {
       copy = Copy{.in_log = true, .durable_at = now};
     }
@@ -150,33 +156,33 @@ void ClusterCopyRecorder::Install(
 
 void ClusterCopyRecorder::OnDeath(const NodeCrashEvent& death) {
   died_at_[death.node] = world_->scenario_now();
-  std::erase_if(begun_, [&death](const auto& work) {
+  std::erase_if(job_start_times_, [&death](const auto& work) {
     return work.first.first == death.node;
   });
-  for (Tracked& entry : entries_) {
+  for (TrackedEntry& entry : entries_) {
     if (!death.disk_wiped || !entry.copies.contains(death.node)) continue;
-    Lose(&entry.copies[death.node], world_->scenario_now(), "erased");
+    MarkCopyLost(&entry.copies[death.node], world_->scenario_now(), "erased");
   }
 }
 
 // Log entries that the disk lost in a crash are detected only after recovery,
 // when the replica starts to serve.
-void ClusterCopyRecorder::Serve(GroupId group,
-                                const replica::ReplicaView& view) {
-  Join(group, view.id);
+void ClusterCopyRecorder::NoteServing(GroupId group,
+                                      const replica::ReplicaView& view) {
+  TrackReplica(group, view.id);
   const auto died = died_at_.find(view.id);
-  for (Tracked& entry : entries_) {
+  for (TrackedEntry& entry : entries_) {
     if (entry.group != group) continue;
     if (view.log_last.index >= entry.position.index) continue;
-    Lose(&entry.copies[view.id],
-         died != died_at_.end() ? died->second : world_->scenario_now(),
-         "lost");
+    MarkCopyLost(&entry.copies[view.id],
+                 died != died_at_.end() ? died->second : world_->scenario_now(),
+                 "lost");
   }
 }
 
 void ClusterCopyRecorder::AfterEvent(const EventRecord& event) {
-  last_ = world_->scenario_now();
-  for (Tracked& entry : entries_) {
+  last_event_time_ = world_->scenario_now();
+  for (TrackedEntry& entry : entries_) {
     const auto it = entry.copies.find(event.node);
     if (it == entry.copies.end()) continue;
     Copy& copy = it->second;
@@ -191,7 +197,7 @@ void ClusterCopyRecorder::AfterEvent(const EventRecord& event) {
 std::vector<reports::ReportWriteCopy> ClusterCopyRecorder::CopiesOf(
     std::size_t story) const {
   const auto entry = absl::c_find_if(
-      entries_, [story](const Entry& one) { return one.story == story; });
+      entries_, [story](const Entry& one) { return one.story_index == story; });
   if (entry == entries_.end()) return {};
   std::vector<reports::ReportWriteCopy> out;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
@@ -202,12 +208,14 @@ std::vector<reports::ReportWriteCopy> ClusterCopyRecorder::CopiesOf(
     reports::ReportWriteCopy& copy = out.emplace_back();
     copy.node = static_cast<std::int32_t>(i);
     if (it->second.durable_at < 0) {
-      if (it->second.in_log || it->second.was_in_log) copy.end = "unsynced";
+      if (it->second.in_log || it->second.was_in_log)
+        copy.loss_reason = "unsynced";
       continue;
     }
     copy.from_ns = it->second.durable_at;
-    copy.to_ns = it->second.gone_at >= 0 ? it->second.gone_at : last_;
-    copy.end = it->second.end;
+    copy.to_ns =
+        it->second.gone_at >= 0 ? it->second.gone_at : last_event_time_;
+    copy.loss_reason = it->second.loss_reason;
   }
   return out;
 }

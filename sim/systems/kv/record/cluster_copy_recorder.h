@@ -1,4 +1,4 @@
-// The CopyRecorder of our database.
+// The WriteCopyRecorder of our database.
 #ifndef WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_COPY_RECORDER_H_
 #define WR_SIM_SYSTEMS_KV_RECORD_CLUSTER_COPY_RECORDER_H_
 
@@ -17,7 +17,8 @@
 
 namespace wringer::sim {
 
-class ClusterCopyRecorder final : public CopyRecorder, public ClusterObserver {
+class ClusterCopyRecorder final : public WriteCopyRecorder,
+                                  public ClusterObserver {
  public:
   // Tracks the copies of `entries` on all of `nodes`.
   ClusterCopyRecorder(const std::vector<Entry>& entries,
@@ -46,35 +47,37 @@ class ClusterCopyRecorder final : public CopyRecorder, public ClusterObserver {
     bool was_in_log = false;
     Nanos durable_at = -1;
     Nanos gone_at = -1;
-    std::string end{};
+    std::string loss_reason{};
   };
-  struct Tracked : Entry {
+  struct TrackedEntry : Entry {
     std::map<NodeId, Copy> copies{};
     // This entry's term, and the terms of entries that followed it in some log.
-    std::set<Term> followed_by{};
+    std::set<Term> successor_terms{};
   };
   class GroupObserver;
 
-  void Join(GroupId group, NodeId node);
+  void TrackReplica(GroupId group, NodeId node);
   void Append(GroupId group, const replica::EntriesAppended& appended);
-  void Install(GroupId group, const replica::SnapshotInstalledAt& installed);
-  void Serve(GroupId group, const replica::ReplicaView& view);
-  void Lose(Copy* copy, Nanos at, std::string how);
-  void Begin(NodeId node, reports::ReportBackgroundJob::Kind kind);
-  void End(NodeId node, reports::ReportBackgroundJob::Kind kind,
-           std::string detail);
+  void Install(GroupId group,
+               const replica::SnapshotInstallFinished& installed);
+  void NoteServing(GroupId group, const replica::ReplicaView& view);
+  void MarkCopyLost(Copy* copy, Nanos at, std::string how);
+  void BeginBackgroundJob(NodeId node, reports::ReportBackgroundJob::Kind kind);
+  void EndBackgroundJob(NodeId node, reports::ReportBackgroundJob::Kind kind,
+                        std::string detail);
 
-  std::vector<Tracked> entries_;
+  std::vector<TrackedEntry> entries_;
   const std::vector<NodeId> nodes_;
   const World* world_ = nullptr;  // valid only during the run
-  Nanos last_ = 0;                // time of the last event
+  Nanos last_event_time_ = 0;     // time of the last event
   ReplicaInspector inspect_;
-  std::vector<std::unique_ptr<Oracle>> groups_;
+  std::vector<std::unique_ptr<Oracle>> group_observers_;
   // The first group of each node. `inspect_` shows only the replica of this
   // group.
   std::map<NodeId, GroupId> first_group_;
   std::map<NodeId, Nanos> died_at_;
-  std::map<std::pair<NodeId, reports::ReportBackgroundJob::Kind>, Nanos> begun_;
+  std::map<std::pair<NodeId, reports::ReportBackgroundJob::Kind>, Nanos>
+      job_start_times_;
   std::vector<reports::ReportBackgroundJob> background_tasks_;
 };
 

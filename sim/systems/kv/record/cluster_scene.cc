@@ -20,11 +20,11 @@ class ClusterScene::OtherGroup final : public Oracle {
   void OnAppended(const replica::EntriesAppended& appended) override {
     scene_->Append(group_, appended);
   }
-  void OnRole(const replica::RoleChanged& change) override {
+  void OnRoleChanged(const replica::RoleChanged& change) override {
     scene_->ChangeRole(group_, change);
   }
-  void OnOwnership(const replica::OwnershipChanged& change) override {
-    scene_->OnOwnership(change);
+  void OnOwnershipChanged(const replica::OwnershipChanged& change) override {
+    scene_->OnOwnershipChanged(change);
   }
 
  private:
@@ -82,9 +82,9 @@ GroupId ClusterScene::GroupOf(NodeId node) const {
   return group == group_of_.end() ? kFirstDataGroup : group->second;
 }
 
-void ClusterScene::OnOwnership(const replica::OwnershipChanged& change) {
+void ClusterScene::OnOwnershipChanged(const replica::OwnershipChanged& change) {
   // Record a change only once, when the first replica of the group executes it.
-  LogIndex& last = moved_[change.group];
+  LogIndex& last = last_ownership_change_[change.group];
   if (change.position.index <= last) return;
   last = change.position.index;
   SceneShards now{
@@ -108,8 +108,8 @@ void ClusterScene::Append(GroupId group,
     const bool is_write = entry.kind == replication::EntryKind::kCommand &&
                           wire::DecodeCommand(entry.payload, &command).ok() &&
                           command.kind != wire::OpKind::kRegisterSession;
-    Add(appended.node, SceneEvent::kAppend, entry.index.value(),
-        is_write ? command.op.value() : 0);
+    AddEvent(appended.node, SceneEvent::kAppend, entry.index.value(),
+             is_write ? command.op.value() : 0);
   }
   Log& log = logs_[appended.node];
   log.end = appended.entries->back().index.value();
@@ -128,18 +128,18 @@ void ClusterScene::AfterEvent(const EventRecord& event) {
                           std::uint64_t* before) {
     if (now == *before) return;
     *before = now;
-    Add(event.node, kind, now);
+    AddEvent(event.node, kind, now);
   };
-  report(SceneEvent::kBegin, view->log_base.index.value(), &log.begin);
-  report(SceneEvent::kEnd, view->log_last.index.value(), &log.end);
+  report(SceneEvent::kLogCompacted, view->log_base.index.value(), &log.begin);
+  report(SceneEvent::kLogEnd, view->log_last.index.value(), &log.end);
   report(SceneEvent::kDurable, view->durable.log.index.value(), &log.durable);
 }
 
 void ClusterScene::ChangeRole(GroupId group,
                               const replica::RoleChanged& change) {
   if (GroupOf(change.node) != group) return;
-  Add(change.node, SceneEvent::kRole, static_cast<std::uint64_t>(change.role),
-      change.term.value());
+  AddEvent(change.node, SceneEvent::kRole,
+           static_cast<std::uint64_t>(change.role), change.term.value());
 }
 
 void ClusterScene::OnStoreChanged(const replica::StoreChanged& change) {
@@ -149,8 +149,8 @@ void ClusterScene::OnStoreChanged(const replica::StoreChanged& change) {
   for (const char c : change.key) {
     if (c >= '0' && c <= '9') key = 10 * key + std::uint64_t(c - '0');
   }
-  Add(change.node, SceneEvent::kStoreValue, key,
-      change.held == nullptr ? 0 : change.held->version.op.value());
+  AddEvent(change.node, SceneEvent::kStoreValue, key,
+           change.value == nullptr ? 0 : change.value->version.op.value());
 }
 
 void ClusterScene::OnDeath(const NodeCrashEvent& death) {

@@ -36,10 +36,10 @@ class ClusterScene final : public SceneRecorder, public ClusterObserver {
   void OnAppended(const replica::EntriesAppended& appended) override {
     Append(kFirstDataGroup, appended);
   }
-  void OnRole(const replica::RoleChanged& change) override {
+  void OnRoleChanged(const replica::RoleChanged& change) override {
     ChangeRole(kFirstDataGroup, change);
   }
-  void OnOwnership(const replica::OwnershipChanged& change) override;
+  void OnOwnershipChanged(const replica::OwnershipChanged& change) override;
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnDeath(const NodeCrashEvent& death) override;
 
@@ -60,8 +60,8 @@ class ClusterScene final : public SceneRecorder, public ClusterObserver {
   GroupId GroupOf(NodeId node) const;
   void Append(GroupId group, const replica::EntriesAppended& appended);
   void ChangeRole(GroupId group, const replica::RoleChanged& change);
-  void Decode(const MessageSent& sent,
-              reports::SceneMessage* message) override {
+  void DecodeMessage(const MessageSent& sent,
+                     reports::SceneMessage* message) override {
     reader_.Read(sent.bytes, GroupOf(sent.from), message);
   }
 
@@ -70,7 +70,8 @@ class ClusterScene final : public SceneRecorder, public ClusterObserver {
   ReplicaInspector inspect_;
   std::map<NodeId, GroupId> group_of_;
   std::vector<std::unique_ptr<Oracle>> other_groups_;
-  std::map<GroupId, LogIndex> moved_;  // each group's last ownership change
+  // Each group's last ownership change.
+  std::map<GroupId, LogIndex> last_ownership_change_;
   std::map<NodeId, Log> logs_;
 };
 

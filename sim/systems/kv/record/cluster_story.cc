@@ -71,21 +71,22 @@ class ClusterStory::GroupReports final : public Oracle {
     for (const replication::LogEntry& entry : *appended.entries) {
       if (!IsStoryEntry(entry.index)) continue;
       const std::string name = PositionText(entry.position());
-      if (story_.question_.about_copies) {
+      if (story_.question_.about_copy_count) {
         story_.unsynced_[appended.node] = entry.position();
-        if (!appended.leads)
+        if (!appended.is_leader)
           story_.unacknowledged_[appended.node] = entry.position();
       }
-      story_.entry_.Add(story_.now(), appended.node,
-                        appended.leads
-                            ? absl::StrCat("creates ", name,
-                                           ContentsOf(entry.kind, entry.payload,
-                                                      story_.placement_))
-                            : absl::StrCat("appends ", name, " to its log"));
+      story_.entry_steps_.Add(
+          story_.now(), appended.node,
+          appended.is_leader
+              ? absl::StrCat(
+                    "creates ", name,
+                    ContentsOf(entry.kind, entry.payload, story_.placement_))
+              : absl::StrCat("appends ", name, " to its log"));
     }
   }
 
-  void OnPromise(const replica::PromisingMessageSent& sent) override {
+  void OnPromise(const replica::PromiseSent& sent) override {
     const LogIndex upto =
         std::max(sent.promise->log.index, sent.promise->written.index);
     if (sent.is_reply || upto < story_.question_.entry ||
@@ -94,25 +95,26 @@ class ClusterStory::GroupReports final : public Oracle {
     story_.NoteSync(sent.node);
     const auto entry = story_.unacknowledged_.extract(sent.node);
     if (entry.empty()) return;
-    story_.entry_.Add(
+    story_.entry_steps_.Add(
         story_.now(), sent.node,
         absl::StrCat("acknowledges ", PositionText(entry.mapped()), " to ",
                      NodeName(sent.to)));
   }
 
-  void OnRole(const replica::RoleChanged& role) override {
+  void OnRoleChanged(const replica::RoleChanged& role) override {
     if (role.role == replication::Role::kLeader &&
         group_ == story_.question_.group) {
-      story_.raft_.OnLeader(story_.now(), role.node, role.term);
+      story_.raft_story_.OnLeader(story_.now(), role.node, role.term);
     }
   }
 
   void OnApplied(const replica::EntryApplied& applied) override {
     if (IsStoryEntry(applied.position.index)) {
-      story_.entry_.Add(story_.now(), applied.node,
-                        absl::StrCat("applies ", PositionText(applied.position),
-                                     ContentsOf(applied.kind, applied.payload,
-                                                story_.placement_)));
+      story_.entry_steps_.Add(
+          story_.now(), applied.node,
+          absl::StrCat(
+              "applies ", PositionText(applied.position),
+              ContentsOf(applied.kind, applied.payload, story_.placement_)));
     }
     wire::CommandView command;
     const bool executed = applied.kind == replication::EntryKind::kCommand &&
@@ -128,28 +130,29 @@ class ClusterStory::GroupReports final : public Oracle {
         executed && IsWrite(command.kind) &&
         applied.result->position == applied.position &&
         (command.kind != wire::OpKind::kCas || applied.result->cas_applied);
-    if (story_.question_.about_state && group_ == story_.question_.group) {
-      story_.engine_.OnApplied(story_.now(), applied,
-                               writes ? &command : nullptr,
-                               !executed || (simple && !writes),
-                               shard::UserKey(story_.placement_, command.key));
+    if (story_.question_.about_replica_state &&
+        group_ == story_.question_.group) {
+      story_.engine_story_.OnApplied(
+          story_.now(), applied, writes ? &command : nullptr,
+          !executed || (simple && !writes),
+          shard::UserKey(story_.placement_, command.key));
     }
     if (applied.position.index <= applied_) return;
     applied_ = applied.position.index;
-    story_.txns_.OnEntry(story_.now(), group_, applied_);
+    story_.txn_story_.OnEntry(story_.now(), group_, applied_);
     if (executed) OnExecuted(applied, command, writes);
   }
 
   void OnStoreChanged(const replica::StoreChanged& change) override {
-    if (!IsOver()) story_.key_.OnStoreChanged(story_.now(), change);
+    if (!IsOver()) story_.key_story_.OnStoreChanged(story_.now(), change);
   }
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override {
-    story_.key_.OnWriteAcknowledged(answer);
+    story_.key_story_.OnWriteAcknowledged(answer);
   }
 
   void OnServing(const replica::ReplicaView& view) override {
     NoteLogEnd(view.id, view.log_last);
-    if (!story_.stops_.contains(view.id)) return;
+    if (!story_.nodes_ever_down_.contains(view.id)) return;
     const std::string log =
         view.log_last.index == LogIndex()
             ? ""
@@ -158,18 +161,20 @@ class ClusterStory::GroupReports final : public Oracle {
                            view.applied.index.value());
     AddStep(view.id, "restart", absl::StrCat("has restarted", log));
   }
-  void OnInstalling(const replica::SnapshotInstalling& installing) override {
+  void OnSnapshotInstalling(
+      const replica::SnapshotInstalling& installing) override {
     AddStep(installing.node, "snapshot",
             absl::StrCat("starts installing a snapshot as of ",
                          PositionText(installing.position)));
   }
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override {
     NoteLogEnd(installed.node, installed.position);
     AddStep(installed.node, "snapshot",
             absl::StrCat("replaces its data with a snapshot as of ",
                          PositionText(installed.position)));
   }
-  void OnOwnership(const replica::OwnershipChanged& changed) override {
+  void OnOwnershipChanged(const replica::OwnershipChanged& changed) override {
     using Kind = shard::Change::Kind;
     const Kind kind = changed.change->kind;
     if (kind == Kind::kImport || changed.position.index <= moved_) return;
@@ -179,7 +184,7 @@ class ClusterStory::GroupReports final : public Oracle {
                                                     : "deletes its copy of";
     const bool exclusive = story_.placement_ == shard::Placement::kRange &&
                            !changed.change->keys.end.empty();
-    story_.Note(
+    story_.NoteContextEvent(
         changed.node, what,
         absl::StrCat("Group ", group_.value(), " ", what, " the keys ",
                      shard::RangeText(changed.change->keys, story_.placement_),
@@ -197,27 +202,30 @@ class ClusterStory::GroupReports final : public Oracle {
     if (command.kind == wire::OpKind::kTxn) {
       if (txn::DecodeStep(command.value, &step).ok() &&
           txn::DecodeStepResult(result.value, &vote).ok()) {
-        story_.txns_.OnStep(place.at, group_, applied, command.op, step, vote);
+        story_.txn_story_.OnStep(place.at, group_, applied, command.op, step,
+                                 vote);
       }
     } else if (command.kind == wire::OpKind::kShard) {
       if (shard::DecodeChange(command.value, &change).ok())
-        story_.moves_.OnChange(place, change);
+        story_.move_story_.OnChange(place, change);
     } else if (writes) {
-      story_.moves_.OnWrite(place, command.key, command.op,
-                            WriteText(command, story_.placement_));
+      story_.move_story_.OnWrite(place, command.key, command.op,
+                                 WriteText(command, story_.placement_));
     }
   }
 
   void NoteLogEnd(NodeId node, LogPosition last) {
-    if (group_ == story_.question_.group) story_.raft_.OnLogEnd(node, last);
+    if (group_ == story_.question_.group)
+      story_.raft_story_.OnLogEnd(node, last);
   }
   bool IsOver() const { return story_.now() > story_.question_.until; }
   bool IsStoryEntry(LogIndex index) const {
-    const StoryQuestion& question = story_.question_;
+    const StoryQuery& question = story_.question_;
     return group_ == question.group && index == question.entry && !IsOver();
   }
   void AddStep(NodeId node, const char* kind, const std::string& action) {
-    story_.Note(node, kind, absl::StrCat(NodeName(node), " ", action, "."));
+    story_.NoteContextEvent(node, kind,
+                            absl::StrCat(NodeName(node), " ", action, "."));
   }
 
   const GroupId group_;
@@ -227,25 +235,25 @@ class ClusterStory::GroupReports final : public Oracle {
   LogIndex moved_;
 };
 
-ClusterStory::ClusterStory(const Scenario& scenario, StoryQuestion question)
+ClusterStory::ClusterStory(const Scenario& scenario, StoryQuery question)
     : question_(std::move(question)),
       placement_(Kv(scenario.cluster).placement),
       witness_(DesignOf(scenario).WitnessOf(scenario)),
-      uses_raft_(DesignOf(scenario).facts().votes),
-      key_(&question_, Kv(scenario).replication.quorum),
-      txns_(&question_),
-      moves_(&question_, placement_),
-      raft_(&question_) {}
+      uses_raft_(DesignOf(scenario).facts().has_elections),
+      key_story_(&question_, Kv(scenario).replication.quorum),
+      txn_story_(&question_),
+      move_story_(&question_, placement_),
+      raft_story_(&question_) {}
 
 Oracle* ClusterStory::AttachGroup(const InitialGroup& group) {
-  groups_.push_back(std::make_unique<GroupReports>(group.group, this));
-  return groups_.back().get();
+  group_observers_.push_back(std::make_unique<GroupReports>(group.group, this));
+  return group_observers_.back().get();
 }
 
 void ClusterStory::OnNodeStopped(const NodeCrashEvent& death) {
-  stops_.insert(death.node);
+  nodes_ever_down_.insert(death.node);
   unsynced_.erase(death.node);
-  if (death.disk_wiped) key_.OnWiped(death.node);
+  if (death.disk_wiped) key_story_.OnWiped(death.node);
 }
 
 // `inspect_` shows the first data group.
@@ -256,7 +264,7 @@ void ClusterStory::NoteSync(NodeId node) {
     return;
   const auto view = inspect_(node);
   if (!view || view->durable.log.index < entry->second.index) return;
-  entry_.Add(
+  entry_steps_.Add(
       now(), node,
       absl::StrCat("reports ", PositionText(entry->second), " as durable"));
   unsynced_.erase(entry);
@@ -266,22 +274,24 @@ void ClusterStory::AfterEvent(const EventRecord& event) {
   NoteSync(event.node);
 }
 
-void ClusterStory::Note(NodeId node, std::string kind, std::string text) {
+void ClusterStory::NoteContextEvent(NodeId node, std::string kind,
+                                    std::string text) {
   if (now() < question_.from || now() > question_.first_violation_at ||
-      engine_.wrong_read())
+      engine_story_.wrong_read())
     return;
   const bool blamed = node != kNoNode && node == question_.node;
-  RareEvent& rare = context_[{std::move(kind), blamed}];
+  RareEvent& rare = context_events_[{std::move(kind), blamed}];
   rare.last = {now(), node, std::move(text)};
   ++rare.count;
 }
 
 NodeNarrative ClusterStory::Narrative(const reports::History& history) const {
   NodeNarrative account;
-  txns_.AddTo(history, &account);
-  if (account.steps.empty()) account.steps = entry_.Last(kEntryStepsShown);
-  key_.AddTo(&account);
-  raft_.AddTo(&account);
+  txn_story_.AddTo(history, &account);
+  if (account.steps.empty())
+    account.steps = entry_steps_.Last(kEntryStepsShown);
+  key_story_.AddTo(&account);
+  raft_story_.AddTo(&account);
   for (NodeStep& step : account.steps) {
     if (witness_ == kNoNode || step.node != witness_) continue;
     absl::StrAppend(&step.detail, step.detail.empty() ? "" : " ",
@@ -291,29 +301,31 @@ NodeNarrative ClusterStory::Narrative(const reports::History& history) const {
   }
   // Events on the node that broke the rule come first, and then the rarest.
   std::vector<std::tuple<bool, std::uint64_t, Nanos, std::string>> ranked;
-  for (const auto& [key, rare] : context_) {
+  for (const auto& [key, rare] : context_events_) {
     const auto& [kind, blamed] = key;
     // If more is known, what other nodes do all the time is of no interest.
     if (!blamed && (question_.node != kNoNode || !account.steps.empty()) &&
-        (rare.count > kMaxRareCount || context_.contains({kind, true}))) {
+        (rare.count > kMaxRareCount ||
+         context_events_.contains({kind, true}))) {
       continue;
     }
     ranked.emplace_back(!blamed, rare.count, -rare.last.at, kind);
   }
   absl::c_sort(ranked);
   for (const auto& [elsewhere, count, age, kind] : ranked) {
-    if (account.context.size() == kContextShown) break;
-    account.context.push_back(context_.at({kind, !elsewhere}).last);
+    if (account.background_events.size() == kContextShown) break;
+    account.background_events.push_back(
+        context_events_.at({kind, !elsewhere}).last);
     if (count == 1) continue;
-    account.context.back().detail =
+    account.background_events.back().detail =
         absl::StrCat("This is the last of ", count, " similar events",
                      elsewhere ? "." : " on this node.");
   }
-  moves_.AddTo(&account);
-  if (const std::optional<NodeStep>& wrong = engine_.wrong_read()) {
-    account.steps = std::exchange(account.context, {});
+  move_story_.AddTo(&account);
+  if (const std::optional<NodeStep>& wrong = engine_story_.wrong_read()) {
+    account.steps = std::exchange(account.background_events, {});
     account.steps.push_back(*wrong);
-    account.why = absl::StrCat(wrong->text, " ", wrong->detail);
+    account.explanation = absl::StrCat(wrong->text, " ", wrong->detail);
   }
   return account;
 }

@@ -26,7 +26,7 @@ namespace wringer::sim {
 
 class ClusterStory final : public StoryRecorder, public ClusterObserver {
  public:
-  ClusterStory(const Scenario& scenario, StoryQuestion question);
+  ClusterStory(const Scenario& scenario, StoryQuery question);
 
   NodeNarrative Narrative(const reports::History& history) const override;
 
@@ -37,13 +37,17 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
     inspect_ = std::move(inspect);
   }
   void OnSent(const MessageSent& message) override {
-    if (uses_raft_) raft_.OnSent(now(), message);
+    if (uses_raft_) raft_story_.OnSent(now(), message);
   }
-  void OnArrived(std::uint64_t id) override { raft_.OnArrived(now(), id); }
+  void OnArrived(std::uint64_t id) override {
+    raft_story_.OnArrived(now(), id);
+  }
   Oracle* AttachGroup(const InitialGroup& group) override;
   void AfterEvent(const EventRecord& event) override;
   void OnNodeStopped(const NodeCrashEvent& death) override;
-  void OnServed(const KeysServed& served) override { txns_.OnServed(served); }
+  void OnServed(const KeysServed& served) override {
+    txn_story_.OnServed(served);
+  }
 
  private:
   class GroupReports;
@@ -56,28 +60,28 @@ class ClusterStory final : public StoryRecorder, public ClusterObserver {
   Nanos now() const { return world_->now() - question_.load_began; }
   void NoteSync(NodeId node);
   // Notes an event of the context. `kind` is equal for events that repeat.
-  void Note(NodeId node, std::string kind, std::string text);
+  void NoteContextEvent(NodeId node, std::string kind, std::string text);
 
-  const StoryQuestion question_;
+  const StoryQuery question_;
   const shard::Placement placement_;
   const NodeId witness_;  // kNoNode if there is none
   const bool uses_raft_;
   ReplicaInspector inspect_;
   const World* world_ = nullptr;  // valid only during the run
-  std::vector<std::unique_ptr<Oracle>> groups_;
-  StepList entry_;
-  KeyStory key_;
-  TxnStory txns_;
-  MoveStory moves_;
-  RaftStory raft_;
-  EngineStory engine_;
+  std::vector<std::unique_ptr<Oracle>> group_observers_;
+  StepList entry_steps_;
+  KeyStory key_story_;
+  TxnStory txn_story_;
+  MoveStory move_story_;
+  RaftStory raft_story_;
+  EngineStory engine_story_;
   // The nodes that have the entry of the question, and have not yet counted it
   // as durable, or not yet acknowledged it.
   std::map<NodeId, LogPosition> unsynced_;
   std::map<NodeId, LogPosition> unacknowledged_;
   // By kind, and by whether it happened on the node of the question.
-  std::map<std::pair<std::string, bool>, RareEvent> context_;
-  std::set<NodeId> stops_;  // nodes that have been down
+  std::map<std::pair<std::string, bool>, RareEvent> context_events_;
+  std::set<NodeId> nodes_ever_down_;  // nodes that have been down
 };
 
 }  // namespace wringer::sim

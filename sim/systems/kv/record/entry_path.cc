@@ -15,7 +15,7 @@ std::string EntryText(std::uint64_t index) {
 
 Oracle* EntryPath::AttachGroup(const InitialGroup& group) {
   for (const NodeId node : group.nodes) first_group_.emplace(node, group.group);
-  return group.group == question_.group ? &reports_ : nullptr;
+  return group.group == query_.group ? &group_observer_ : nullptr;
 }
 
 void EntryPath::AfterEvent(const EventRecord& event) {
@@ -36,11 +36,11 @@ void EntryPath::InspectNode(const EventRecord& event) {
   const auto first = first_group_.find(event.node);
   const GroupId shown =
       first == first_group_.end() ? kFirstDataGroup : first->second;
-  if (question_.entries.empty() || shown != question_.group) return;
+  if (query_.log_indexes.empty() || shown != query_.group) return;
   const auto view = inspect_(event.node);
   // A node that is down is inspected again after its restart.
   if (!view || view->state == replica::ReplicaState::kBooting) return;
-  for (const std::uint64_t index : question_.entries) {
+  for (const std::uint64_t index : query_.log_indexes) {
     Copy& copy = copies_[{event.node, index}];
     const bool held = view->log_last.index.value() >= index;
     const bool durable = view->durable.log.index.value() >= index;
@@ -79,10 +79,9 @@ std::vector<NodeId> EntryPath::ReplicasWithoutEntry(std::uint64_t index,
   return nodes;
 }
 
-void EntryPath::Reports::OnPromise(
-    const replica::PromisingMessageSent& promise) {
+void EntryPath::GroupObserver::OnPromise(const replica::PromiseSent& promise) {
   if (promise.promise == nullptr) return;
-  for (const std::uint64_t index : path->question_.entries) {
+  for (const std::uint64_t index : path->query_.log_indexes) {
     if (promise.promise->log.index.value() < index) continue;
     Copy& copy = path->copies_[{promise.node, index}];
     if (copy.promised) continue;
@@ -95,9 +94,9 @@ void EntryPath::Reports::OnPromise(
   }
 }
 
-void EntryPath::Reports::OnApplied(const replica::EntryApplied& applied) {
+void EntryPath::GroupObserver::OnApplied(const replica::EntryApplied& applied) {
   const std::uint64_t index = applied.position.index.value();
-  if (!absl::c_linear_search(path->question_.entries, index)) return;
+  if (!absl::c_linear_search(path->query_.log_indexes, index)) return;
   Copy& copy = path->copies_[{applied.node, index}];
   if (copy.first_held < 0) copy.first_held = path->world_->scenario_now();
   path->Add(applied.node,

@@ -17,15 +17,18 @@ namespace wringer::sim {
 
 class EntryPath final : public CausalPath, public ClusterObserver {
  public:
-  explicit EntryPath(const PathQuestion& question)
-      : CausalPath(question), logs_(question.until, question.last_event) {}
+  explicit EntryPath(const CausalPathQuery& question)
+      : CausalPath(question),
+        log_differences_(question.compare_logs_at, question.last_event) {}
 
   std::vector<NodeId> ReplicasWithoutEntry(std::uint64_t index,
                                            Nanos by) const override;
   std::vector<std::string> DescribeLogDifferences() const override {
-    return logs_.texts();
+    return log_differences_.texts();
   }
-  std::vector<RunObserver*> observers() override { return {this, &logs_}; }
+  std::vector<RunObserver*> observers() override {
+    return {this, &log_differences_};
+  }
 
   void AttachReplicas(ReplicaInspector inspect) override {
     inspect_ = std::move(inspect);
@@ -35,9 +38,9 @@ class EntryPath final : public CausalPath, public ClusterObserver {
 
  private:
   // Receives the reports of the group that the question is about.
-  struct Reports final : Oracle {
-    explicit Reports(EntryPath* to) : path(to) {}
-    void OnPromise(const replica::PromisingMessageSent& promise) override;
+  struct GroupObserver final : Oracle {
+    explicit GroupObserver(EntryPath* to) : path(to) {}
+    void OnPromise(const replica::PromiseSent& promise) override;
     void OnApplied(const replica::EntryApplied& applied) override;
     EntryPath* const path;
   };
@@ -51,8 +54,8 @@ class EntryPath final : public CausalPath, public ClusterObserver {
 
   void InspectNode(const EventRecord& event);
 
-  Reports reports_{this};
-  LogDifferences logs_;
+  GroupObserver group_observer_{this};
+  LogDifferences log_differences_;
   ReplicaInspector inspect_;
   // The first group of each node. `inspect_` shows only the replica of this
   // group.

@@ -13,7 +13,7 @@ namespace {
 using reports::DurationText;
 using reports::VersionText;
 
-std::string ValuesOf(const replication::Versioned& held) {
+std::string ValuesOf(const replication::VersionedValue& held) {
   std::vector<std::string> values;
   if (!held.dots.empty()) {
     for (const replication::Version& one :
@@ -38,20 +38,20 @@ void KeyStory::OnStoreChanged(Nanos now, const replica::StoreChanged& change) {
   const bool hint = change.space == replication::StoreSpace::kHint;
   const std::pair place(change.node, hint ? change.owner : change.node);
   const auto old = copies_.find(place);
-  if (change.held == nullptr) {
+  if (change.value == nullptr) {
     if (old == copies_.end()) return;
     Remove(now, change, old->second);
     copies_.erase(old);
     return;
   }
-  if (IsProbe(change.held->version.op)) return;
-  const Copy copy{change.held->version, change.held->tombstone,
-                  ValuesOf(*change.held), now};
+  if (IsProbe(change.value->version.op)) return;
+  const Copy copy{change.value->version, change.value->tombstone,
+                  ValuesOf(*change.value), now};
   // A boot reports every key again.
   if (old != copies_.end() && old->second.values == copy.values) return;
   const reports::Tag tag = copy.version.op.value();
   if (copy.tombstone) deleted_at_.try_emplace(tag, now);
-  if (tag == question_.older || tag == question_.newer) {
+  if (tag == question_.stale_write || tag == question_.missed_write) {
     versions_[tag] = copy.version;
   }
   if (IsPartOfStory(now, copy)) {
@@ -94,9 +94,9 @@ void KeyStory::Remove(Nanos now, const replica::StoreChanged& change,
       now, change.node,
       absl::StrCat("purges the tombstone ", copy.values, " of ", change.key),
       absl::StrCat("The tombstone was ", age, "."));
-  if (copy.version.op.value() != question_.newer) return;
+  if (copy.version.op.value() != question_.missed_write) return;
   for (const auto& [place, other] : copies_) {
-    if (other.version.op.value() != question_.older || other.tombstone)
+    if (other.version.op.value() != question_.stale_write || other.tombstone)
       continue;
     purge_text_ = absl::StrCat(
         NodeName(change.node), " purged the tombstone of ", change.key,
@@ -106,8 +106,8 @@ void KeyStory::Remove(Nanos now, const replica::StoreChanged& change,
 }
 
 void KeyStory::OnWriteAcknowledged(const replica::WriteAcknowledged& answer) {
-  if (answer.version.op.value() != question_.newer) return;
-  versions_[question_.newer] = answer.version;
+  if (answer.version.op.value() != question_.missed_write) return;
+  versions_[question_.missed_write] = answer.version;
 }
 
 void KeyStory::OnWiped(NodeId node) {
@@ -116,9 +116,9 @@ void KeyStory::OnWiped(NodeId node) {
 }
 
 std::string KeyStory::ClockText() const {
-  const auto older = versions_.find(question_.older);
-  const auto newer = versions_.find(question_.newer);
-  if (options_.versions != replication::VersionScheme::kLww ||
+  const auto older = versions_.find(question_.stale_write);
+  const auto newer = versions_.find(question_.missed_write);
+  if (options_.versions != replication::VersionScheme::kLastWriterWins ||
       older == versions_.end() || newer == versions_.end() ||
       newer->second.time >= older->second.time) {
     return "";
@@ -138,8 +138,8 @@ void KeyStory::AddTo(NodeNarrative* account) const {
     account->steps.push_back(step);
   }
   const std::string clocks = ClockText();
-  if (account->why.empty())
-    account->why = clocks.empty() ? purge_text_ : clocks;
+  if (account->explanation.empty())
+    account->explanation = clocks.empty() ? purge_text_ : clocks;
 }
 
 }  // namespace wringer::sim

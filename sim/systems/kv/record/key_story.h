@@ -18,7 +18,7 @@ namespace wringer::sim {
 class KeyStory {
  public:
   // `question` must outlive this object.
-  KeyStory(const StoryQuestion* question,
+  KeyStory(const StoryQuery* question,
            const replication::QuorumOptions& options)
       : question_(*question), options_(options) {}
 
@@ -39,11 +39,11 @@ class KeyStory {
   bool IsPartOfStory(Nanos now, const Copy& copy) const;
   std::string ClockText() const;
 
-  const StoryQuestion& question_;
+  const StoryQuery& question_;
   const replication::QuorumOptions options_;
   // By node and owner. They differ for a hint.
   std::map<std::pair<NodeId, NodeId>, Copy> copies_;
-  // Of StoryQuestion::older and StoryQuestion::newer.
+  // Of StoryQuery::stale_write and StoryQuery::missed_write.
   std::map<reports::Tag, replication::Version> versions_;
   // When each tombstone was first stored. Repair may bring a purged one back.
   std::map<reports::Tag, Nanos> deleted_at_;

@@ -13,18 +13,19 @@ void LogDifferences::OnAppended(const replica::EntriesAppended& appended) {
   }
 }
 
-void LogDifferences::OnInstalled(
-    const replica::SnapshotInstalledAt& installed) {
-  logs_[installed.node].Restart(installed.position);
+void LogDifferences::OnSnapshotInstalled(
+    const replica::SnapshotInstallFinished& installed) {
+  logs_[installed.node].ResetTo(installed.position);
 }
 
 void LogDifferences::AfterEvent(const EventRecord& event) {
   const Nanos now = world_->scenario_now();
   // The scenario clock restarts at zero when the cluster is ready. If it had
-  // reached `at_` before that, the logs were compared too early.
-  if (now < seen_) done_ = false;
-  seen_ = now;
-  if (done_ || (now < at_ && event.number != last_)) return;
+  // reached `compare_at_` before that, the logs were compared too early.
+  if (now < last_event_time_) done_ = false;
+  last_event_time_ = now;
+  if (done_ || (now < compare_at_ && event.number != last_event_number_))
+    return;
   done_ = true;
   Compare();
 }
@@ -42,7 +43,7 @@ void LogDifferences::Compare() {
   if (newest == kNoNode) return;
   const TermRuns& best = logs_[newest];
   for (const auto& [node, log] : logs_) {
-    const LogPosition common = log.Common(best);
+    const LogPosition common = log.LastCommonPosition(best);
     const LogIndex shorter = std::min(log.last().index, best.last().index);
     // Skip a log that is only shorter, or has no known common entry (entries
     // before a snapshot are not known).

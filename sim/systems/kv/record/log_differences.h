@@ -17,7 +17,8 @@ class LogDifferences final : public RunObserver, public ClusterObserver {
  public:
   // Compares the logs at scenario time `at`, or after event number `last` if
   // the run ends earlier.
-  LogDifferences(Nanos at, std::uint64_t last) : at_(at), last_(last) {}
+  LogDifferences(Nanos at, std::uint64_t last)
+      : compare_at_(at), last_event_number_(last) {}
 
   // Returns a sentence for each replica whose log differs from the longest log
   // of the newest term. A log that is a prefix of that log does not count as
@@ -32,17 +33,18 @@ class LogDifferences final : public RunObserver, public ClusterObserver {
   }
   void AfterEvent(const EventRecord& event) override;
   void OnAppended(const replica::EntriesAppended& appended) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override;
 
  private:
   void Compare();
 
-  const Nanos at_;
-  const std::uint64_t last_;
+  const Nanos compare_at_;
+  const std::uint64_t last_event_number_;
   const World* world_ = nullptr;
   ReplicaInspector inspect_;
   bool done_ = false;
-  Nanos seen_ = 0;  // time of the last event
+  Nanos last_event_time_ = 0;  // time of the last event
   std::map<NodeId, TermRuns> logs_;
   std::vector<std::string> texts_;
 };

@@ -15,7 +15,7 @@ using reports::SceneMessage;
 void SetKind(SceneMessage* message, SceneMessage::Kind kind,
              std::uint64_t first = 0, std::size_t count = 0) {
   message->kind = kind;
-  message->first = first;
+  message->subject_id = first;
   message->count = static_cast<std::uint32_t>(count);
 }
 
@@ -31,12 +31,12 @@ struct RaftDecoder {
   SceneMessage* message;
 
   void operator()(const replication::raft::VoteRequest& vote) const {
-    SetKind(message, SceneMessage::kVoteRequest, 0, vote.pre ? 1 : 0);
+    SetKind(message, SceneMessage::kVoteRequest, 0, vote.is_pre_vote ? 1 : 0);
   }
   void operator()(const replication::raft::VoteReply& vote) const {
     SetKind(message,
             vote.granted ? SceneMessage::kVote : SceneMessage::kVoteRejected, 0,
-            vote.pre ? 1 : 0);
+            vote.is_pre_vote ? 1 : 0);
   }
   void operator()(const replication::raft::Append& append) const {
     SetAppendKind(message, append);
@@ -85,7 +85,7 @@ struct QuorumDecoder {
   }
   void operator()(const replication::quorum::ReadReply& reply) const {
     SetKind(message, SceneMessage::kValue,
-            reply.held ? reply.held->version.op.value() : 0);
+            reply.stored_value ? reply.stored_value->version.op.value() : 0);
   }
   template <typename Other>
   void operator()(const Other&) const {}

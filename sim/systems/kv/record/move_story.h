@@ -16,7 +16,7 @@ namespace wringer::sim {
 class MoveStory {
  public:
   // `question` must outlive this object.
-  MoveStory(const StoryQuestion* question, shard::Placement placement)
+  MoveStory(const StoryQuery* question, shard::Placement placement)
       : question_(*question), placement_(placement) {}
 
   // Where and when the first replica of a group has executed an entry.
@@ -32,27 +32,27 @@ class MoveStory {
   void AddTo(NodeNarrative* account) const;
 
  private:
-  struct Key {
-    ExecutionPoint written{};
+  struct KeyState {
+    ExecutionPoint written_at{};
     std::string command{};
     OpId tag{};
     std::set<OpId> older_tags{};
-    std::optional<ExecutionPoint> copied{};
+    std::optional<ExecutionPoint> copied_at{};
     OpId copied_tag{};
   };
 
-  static bool IsBehind(const Key& key, GroupId new_owner);
-  void AddStep(const std::string& routing_key, const Key& key,
+  static bool IsBehind(const KeyState& key, GroupId new_owner);
+  void AddStep(const std::string& routing_key, const KeyState& key,
                GroupId new_owner);
 
-  const StoryQuestion& question_;
+  const StoryQuery& question_;
   const shard::Placement placement_;
-  std::map<std::string, Key> keys_;
-  ExecutionPoint frozen_;  // by the last move
+  std::map<std::string, KeyState> keys_;
+  ExecutionPoint frozen_at_;  // by the last move
   ShardEpoch frozen_epoch_;
-  ExecutionPoint last_;  // the last step of a move
+  ExecutionPoint last_move_step_;  // the last step of a move
   shard::Change::Kind last_kind_ = shard::Change::Kind::kDrop;
-  NodeNarrative account_;
+  NodeNarrative narrative_;
 };
 
 }  // namespace wringer::sim

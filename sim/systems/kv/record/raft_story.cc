@@ -24,11 +24,11 @@ struct RaftMessageText {
                         position.term.value(), ")");
   }
   std::string operator()(const raft::VoteRequest& m) const {
-    return absl::StrCat(m.pre ? "PreVote" : "RequestVote", ", last entry ",
-                        Place(m.last));
+    return absl::StrCat(m.is_pre_vote ? "PreVote" : "RequestVote",
+                        ", last entry ", Place(m.last_log));
   }
   std::string operator()(const raft::VoteReply& m) const {
-    return absl::StrCat(m.pre ? "pre-vote " : "vote ",
+    return absl::StrCat(m.is_pre_vote ? "pre-vote " : "vote ",
                         m.granted ? "granted" : "refused");
   }
   std::string operator()(const raft::Append& m) const {
@@ -39,11 +39,11 @@ struct RaftMessageText {
   }
   std::string operator()(const raft::AppendReply& m) const {
     return m.ok ? absl::StrCat("entries accepted up to ", m.match.value())
-                : absl::StrCat("entries after ", m.rejected.value(),
+                : absl::StrCat("entries after ", m.rejected_index.value(),
                                " rejected");
   }
   std::string operator()(const raft::SnapshotChunk& m) const {
-    return absl::StrCat("snapshot as of ", Place(m.at), ", from byte ",
+    return absl::StrCat("snapshot as of ", Place(m.position), ", from byte ",
                         m.offset, m.last ? ", last chunk" : "");
   }
   std::string operator()(const raft::SnapshotReply& m) const {
@@ -68,7 +68,7 @@ void RaftStory::OnLeader(Nanos now, NodeId node, Term term) {
   // The first election is no news.
   if (term > Term(1) && now >= question_.from &&
       now <= question_.first_violation_at) {
-    votes_ = elections_[{node, term}].votes;
+    winning_votes_ = elections_[{node, term}].votes;
   }
 }
 
@@ -98,10 +98,11 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
     }
   }
   if (const auto* asks = std::get_if<raft::VoteRequest>(&decoded.body)) {
-    if (!asks->pre)
-      elections_[{message.from, decoded.term}].candidate_end = asks->last;
+    if (!asks->is_pre_vote)
+      elections_[{message.from, decoded.term}].candidate_log_end =
+          asks->last_log;
   } else if (const auto* vote = std::get_if<raft::VoteReply>(&decoded.body)) {
-    if (vote->pre || !vote->granted) return;
+    if (vote->is_pre_vote || !vote->granted) return;
     Election& election = elections_[{message.to, decoded.term}];
     election.votes.push_back(
         {now, message.from,
@@ -109,7 +110,7 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
                       decoded.term.value(), "."),
          absl::StrCat("Its log ends at ", PositionText(log_ends_[message.from]),
                       ", and ", to, "'s log ends at ",
-                      PositionText(election.candidate_end), ".")});
+                      PositionText(election.candidate_log_end), ".")});
   } else if (const auto* append = std::get_if<raft::Append>(&decoded.body)) {
     if (!question_.about_applying || message.to != question_.node ||
         append->commit < question_.entry)
@@ -117,7 +118,7 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
     const LogIndex checked = append->entries.empty()
                                  ? append->prev.index
                                  : append->entries.back().index;
-    commits_[message.id] = {
+    commits_in_flight_[message.id] = {
         0, message.to,
         absl::StrCat(to, " learns from ", from, " that the commit index is ",
                      append->commit.value(), "."),
@@ -130,9 +131,10 @@ void RaftStory::OnSent(Nanos now, const MessageSent& message) {
 // shown once, at its last time.
 void RaftStory::NoteMessage(Nanos now, const std::string& way,
                             const std::string& text) {
-  Line line{now, absl::StrFormat("%-7s  %s", way, text)};
-  if (question_.waiting) {
-    const auto same = std::ranges::find(messages_, line.text, &Line::text);
+  MessageLine line{now, absl::StrFormat("%-7s  %s", way, text)};
+  if (question_.about_missing_progress) {
+    const auto same =
+        std::ranges::find(messages_, line.text, &MessageLine::text);
     if (same != messages_.end()) {
       line.count += same->count;
       messages_.erase(same);
@@ -150,17 +152,19 @@ void RaftStory::OnArrived(Nanos now, std::uint64_t id) {
     NoteMessage(now, "from " + NodeName(found.mapped().from),
                 found.mapped().text);
   }
-  const auto message = commits_.extract(id);
-  if (message.empty() || !commit_.empty() || now > question_.first_violation_at)
+  const auto message = commits_in_flight_.extract(id);
+  if (message.empty() || !first_arrived_commit_.empty() ||
+      now > question_.first_violation_at)
     return;
-  commit_.push_back(message.mapped());
-  commit_.back().at = now;
+  first_arrived_commit_.push_back(message.mapped());
+  first_arrived_commit_.back().at = now;
 }
 
 void RaftStory::AddTo(NodeNarrative* account) const {
   // They cause the steps of the same moment, so they come first.
-  account->steps.insert(account->steps.begin(), commit_.begin(), commit_.end());
-  if (!question_.waiting) account->votes = votes_;
+  account->steps.insert(account->steps.begin(), first_arrived_commit_.begin(),
+                        first_arrived_commit_.end());
+  if (!question_.about_missing_progress) account->votes = winning_votes_;
   if (messages_.empty()) return;
   std::vector<std::string> lines;
   for (const auto& [at, text, count] : messages_) {

@@ -20,7 +20,7 @@ namespace wringer::sim {
 class RaftStory {
  public:
   // `question` must outlive this object.
-  explicit RaftStory(const StoryQuestion* question) : question_(*question) {}
+  explicit RaftStory(const StoryQuery* question) : question_(*question) {}
 
   // These two are only for the group of the question.
   void OnLogEnd(NodeId node, LogPosition last) { log_ends_[node] = last; }
@@ -33,16 +33,16 @@ class RaftStory {
 
  private:
   struct Election {
-    LogPosition candidate_end;
+    LogPosition candidate_log_end;
     std::vector<NodeStep> votes;
   };
 
-  struct Incoming {
+  struct IncomingMessage {
     NodeId from;
     std::string text;
   };
 
-  struct Line {
+  struct MessageLine {
     Nanos at = 0;
     std::string text;
     std::uint64_t count = 1;
@@ -50,15 +50,16 @@ class RaftStory {
 
   void NoteMessage(Nanos now, const std::string& way, const std::string& text);
 
-  const StoryQuestion& question_;
-  std::map<std::uint64_t, Incoming> incoming_;    // by message
-  std::map<std::string, std::string> last_text_;  // by direction and peer
-  std::deque<Line> messages_;
+  const StoryQuery& question_;
+  std::map<std::uint64_t, IncomingMessage> incoming_;  // by message
+  std::map<std::string, std::string> last_text_;       // by direction and peer
+  std::deque<MessageLine> messages_;
   std::map<NodeId, LogPosition> log_ends_;
   std::map<std::pair<NodeId, Term>, Election> elections_;  // by candidate
-  std::vector<NodeStep> votes_;                // of the last one that was won
-  std::map<std::uint64_t, NodeStep> commits_;  // on their way, by message
-  std::vector<NodeStep> commit_;               // the first that has arrived
+  std::vector<NodeStep> winning_votes_;  // of the last one that was won
+  // On their way, by message.
+  std::map<std::uint64_t, NodeStep> commits_in_flight_;
+  std::vector<NodeStep> first_arrived_commit_;  // the first that has arrived
 };
 
 }  // namespace wringer::sim

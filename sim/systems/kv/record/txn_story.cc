@@ -16,7 +16,7 @@ using StepKind = txn::Step::Kind;
 
 constexpr std::size_t kTxnsShown = 2;
 // A lock explains a wait if it is held this long, and for a third of the story.
-constexpr Nanos kLongLock = 100 * kMillisecond;
+constexpr Nanos kLongLockThreshold = 100 * kMillisecond;
 
 // "transaction v362 of client 2".
 std::string TxnName(const reports::History& history, reports::Tag tag) {
@@ -46,7 +46,7 @@ void TxnStory::OnEntry(Nanos now, GroupId group, LogIndex index) {
 
 void TxnStory::OnServed(const KeysServed& served) {
   if (absl::c_linear_search(question_.writes, served.query.value())) {
-    read_[{served.query.value(), served.group}] = served.at;
+    query_read_indexes_[{served.query.value(), served.group}] = served.at;
   }
 }
 
@@ -61,11 +61,11 @@ void TxnStory::OnStep(Nanos now, GroupId group,
     Attempt& attempt = attempts_[number];
     Event event{now,       applied.node, group,
                 step.kind, yes,          applied.position.index};
-    attempt.at_entry |=
+    attempt.has_queried_entry |=
         group == question_.group && applied.position.index == question_.entry;
     if (step.kind == StepKind::kDecide) {
       if (!yes) continue;  // the group had nothing prepared
-      event.yes = step.commit;
+      event.favors_commit = step.commit;
       const auto locked = attempt.locked_since.extract(group);
       if (locked && now >= question_.from) {
         attempt.longest_lock =
@@ -74,7 +74,7 @@ void TxnStory::OnStep(Nanos now, GroupId group,
     }
     const auto is_same = [&](const Event& other) {
       return other.group == group && other.kind == event.kind &&
-             other.yes == event.yes;
+             other.favors_commit == event.favors_commit;
     };
     if (absl::c_any_of(attempt.events, is_same)) continue;  // a retry
     for (const txn::Op& one : step.part.ops) {
@@ -84,7 +84,7 @@ void TxnStory::OnStep(Nanos now, GroupId group,
     for (const txn::Expect& expect : step.part.expects) {
       event.keys.insert(expect.key.empty() ? "all keys" : expect.key);
       if (expect.kind != txn::Expect::Kind::kNoWriter) continue;
-      attempt.pin = true;
+      attempt.is_pin = true;
       attempt.tag = op.value();
     }
     if (step.kind == StepKind::kPrepare && yes) {
@@ -112,9 +112,10 @@ std::vector<OpId> TxnStory::AttemptsToReport() const {
   std::vector<OpId> named;
   std::map<reports::Tag, OpId> last;
   OpId blocker;
-  Nanos longest = std::max(kLongLock, (question_.until - question_.from) / 3);
+  Nanos longest =
+      std::max(kLongLockThreshold, (question_.until - question_.from) / 3);
   for (const auto& [number, attempt] : attempts_) {
-    if (attempt.at_entry ||
+    if (attempt.has_queried_entry ||
         absl::c_linear_search(question_.transactions, number.value())) {
       named.push_back(number);
     }
@@ -122,7 +123,7 @@ std::vector<OpId> TxnStory::AttemptsToReport() const {
         absl::c_linear_search(question_.writes, attempt.tag)) {
       last[attempt.tag] = number;
     }
-    if (question_.waiting && LockTime(attempt) > longest) {
+    if (question_.about_missing_progress && LockTime(attempt) > longest) {
       longest = LockTime(attempt);
       blocker = number;
     }
@@ -140,11 +141,11 @@ std::string TxnStory::ExplainAttempt(const Attempt& attempt,
   std::map<bool, GroupId> decided;
   for (const Event& event : attempt.events) {
     if (event.kind == StepKind::kDecide)
-      decided.emplace(event.yes, event.group);
+      decided.emplace(event.favors_commit, event.group);
   }
   if (!decided.contains(true)) return "";
   for (const Event& event : attempt.events) {
-    if (event.kind != StepKind::kPrepare || event.yes) continue;
+    if (event.kind != StepKind::kPrepare || event.favors_commit) continue;
     return absl::StrCat("Group ", event.group.value(), " voted no on ", name,
                         ", but group ", decided[true].value(),
                         " committed it.");
@@ -157,18 +158,19 @@ std::string TxnStory::ExplainAttempt(const Attempt& attempt,
 void TxnStory::AddVotes(const Attempt& attempt, const std::string& name,
                         NodeNarrative* account) {
   for (const Event& event : attempt.events) {
-    const char* const vote = event.yes ? "yes" : "no";
+    const char* const vote = event.favors_commit ? "yes" : "no";
     std::string text;
     if (event.kind == StepKind::kPrepare) {
       text = absl::StrCat("votes ", vote, " on ", name);
       if (!event.keys.empty()) {
-        absl::StrAppend(&text, event.yes ? " and locks " : ", which uses ",
+        absl::StrAppend(&text,
+                        event.favors_commit ? " and locks " : ", which uses ",
                         absl::StrJoin(event.keys, ", "));
       }
     } else if (event.kind == StepKind::kVote) {
       text = absl::StrCat("is asked for its vote on ", name, ": ", vote);
     } else if (event.kind == StepKind::kDecide) {
-      text = absl::StrCat(event.yes ? "commits " : "aborts ", name);
+      text = absl::StrCat(event.favors_commit ? "commits " : "aborts ", name);
     } else if (attempt.taken_over()) {
       text = absl::StrCat("deletes its record of ", name);
     } else {
@@ -191,21 +193,22 @@ void TxnStory::AddPin(const Attempt& pin, const std::string& name,
            absl::StrCat(group, " (", NodeName(event.node), ")", text, name,
                         ", at entry ", event.entry.value(), ".")});
     };
-    if (event.kind == StepKind::kPrepare && event.yes)
+    if (event.kind == StepKind::kPrepare && event.favors_commit)
       add(" blocks writes for ");
     if (event.kind != StepKind::kDecide) continue;
     add(" resumes the writes that it had blocked for ");
-    const auto read = read_.find({pin.tag, event.group});
-    if (read == read_.end() || read->second < event.entry) continue;
+    const auto read = query_read_indexes_.find({pin.tag, event.group});
+    if (read == query_read_indexes_.end() || read->second < event.entry)
+      continue;
     const std::uint64_t entry = read->second.value();
     account->steps.push_back(
         {applied_at_.at(event.group).at(entry), kNoNode,
          absl::StrCat(group, " reaches entry ", entry, ", the state that ",
                       name, " reads.")});
-    absl::StrAppend(&account->why, account->why.empty() ? "" : " ", group,
-                    " resumed writes at entry ", event.entry.value(), ", but ",
-                    name, " read the group only afterwards, as of entry ",
-                    entry, ".");
+    absl::StrAppend(
+        &account->explanation, account->explanation.empty() ? "" : " ", group,
+        " resumed writes at entry ", event.entry.value(), ", but ", name,
+        " read the group only afterwards, as of entry ", entry, ".");
   }
 }
 
@@ -214,13 +217,14 @@ void TxnStory::AddTo(const reports::History& history,
   for (const OpId number : AttemptsToReport()) {
     const Attempt& attempt = attempts_.at(number);
     const std::string name =
-        (attempt.pin ? QueryName : TxnName)(history, attempt.tag);
-    attempt.pin ? AddPin(attempt, name, account)
-                : AddVotes(attempt, name, account);
-    if (account->why.empty() && !attempt.pin)
-      account->why = ExplainAttempt(attempt, name);
-    if (!account->why.empty() || !question_.waiting) continue;
-    account->why = absl::StrCat(
+        (attempt.is_pin ? QueryName : TxnName)(history, attempt.tag);
+    attempt.is_pin ? AddPin(attempt, name, account)
+                   : AddVotes(attempt, name, account);
+    if (account->explanation.empty() && !attempt.is_pin)
+      account->explanation = ExplainAttempt(attempt, name);
+    if (!account->explanation.empty() || !question_.about_missing_progress)
+      continue;
+    account->explanation = absl::StrCat(
         "The locks of ", name, " were held for ",
         reports::DurationText(LockTime(attempt)),
         !attempt.locked_since.empty()

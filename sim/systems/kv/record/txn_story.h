@@ -21,7 +21,7 @@ namespace wringer::sim {
 class TxnStory {
  public:
   // `question` must outlive this object.
-  explicit TxnStory(const StoryQuestion* question) : question_(*question) {}
+  explicit TxnStory(const StoryQuery* question) : question_(*question) {}
 
   // Call it when the first replica of `group` applies an entry, and then OnStep
   // if the entry has a step of the operation `op`.
@@ -38,15 +38,16 @@ class TxnStory {
     NodeId node;
     GroupId group;
     txn::Step::Kind kind = txn::Step::Kind::kPrepare;
-    bool yes = false;  // the vote, or the decision to commit
+    bool favors_commit = false;  // the vote, or the decision to commit
     LogIndex entry{};
     std::set<std::string> keys{};
   };
   // A transaction that restarts has several attempts, each with its own number.
   struct Attempt {
     reports::Tag tag = 0;  // of its writes, or of the query; else 0
-    bool pin = false;
-    bool at_entry = false;  // one of its steps is the entry of the question
+    bool is_pin = false;
+    // One of its steps is the entry of the question.
+    bool has_queried_entry = false;
     std::vector<Event> events;
     std::map<GroupId, Nanos> locked_since;  // the groups that hold locks now
     Nanos longest_lock = 0;                 // of those that have ended
@@ -64,11 +65,11 @@ class TxnStory {
   void AddPin(const Attempt& pin, const std::string& name,
               NodeNarrative* account) const;
 
-  const StoryQuestion& question_;
+  const StoryQuery& question_;
   std::map<OpId, Attempt> attempts_;
   std::map<GroupId, std::vector<Nanos>> applied_at_;  // by index
   // The states that the queries of the question have read.
-  std::map<std::pair<reports::Tag, GroupId>, LogIndex> read_;
+  std::map<std::pair<reports::Tag, GroupId>, LogIndex> query_read_indexes_;
 };
 
 }  // namespace wringer::sim

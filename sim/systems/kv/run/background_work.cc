@@ -12,9 +12,9 @@ namespace wringer::sim {
 namespace {
 
 // The first format in which a leader may complete an index by itself.
-constexpr Format kBuildsIndexes = 2;
+constexpr Format kMinFormatForIndexBuild = 2;
 
-constexpr Nanos kKeepTombstones = 50 * kMillisecond;
+constexpr Nanos kTombstoneRetention = 50 * kMillisecond;
 
 // A group purges nothing until it has been upgraded.
 bool MayPurge(const SimNode* node) {
@@ -55,7 +55,7 @@ class GroupWork {
   void Find(bool upgrades) {
     for (const NodeId id : group_.nodes) {
       const SimNode& node = *cluster_.FindNode(id);
-      const replica::Replica* const replica = node.Find(group_.group);
+      const replica::Replica* const replica = node.FindReplica(group_.group);
       if (replica == nullptr || replica->status() == nullptr) continue;
       if (!core_.IsHealed(id, group_.group)) continue;
       const bool building = replica->indexes() != nullptr &&
@@ -71,7 +71,7 @@ class GroupWork {
       if (HoldsLocks(*replica)) Add(Rule::kLocksEnd, id);
       if (old) Add(Rule::kUpgradeEnds, id, WhyNoUpgrade());
       if (building) {
-        const bool may = replica->format() >= kBuildsIndexes;
+        const bool may = replica->format() >= kMinFormatForIndexBuild;
         Add(Rule::kIndexEnds, id, may ? std::nullopt : WhyNoUpgrade());
       }
       FindRebuilds(id, *replica);
@@ -80,7 +80,7 @@ class GroupWork {
 
  private:
   static bool IsIncomplete(const query::Index& index) {
-    return index.complete == LogIndex();
+    return index.completed_at == LogIndex();
   }
 
   void FindRebuilds(NodeId id, const replica::Replica& replica) {
@@ -91,7 +91,7 @@ class GroupWork {
       Add(Rule::kRebuildEnds, id,
           waits ? std::optional(Waiver::kNeedsNodes) : std::nullopt);
     }
-    if (!replica.leads()) return;
+    if (!replica.is_leader()) return;
     for (const NodeId demoted : status.demoted) {
       if (!core_.IsHealed(demoted, group_.group)) continue;
       Add(Rule::kRebuildEnds, demoted);
@@ -107,7 +107,7 @@ class GroupWork {
   std::optional<Waiver> WhyNoUpgrade() const {
     const bool all_new = absl::c_all_of(group_.nodes, [this](NodeId id) {
       const replica::Replica* const replica =
-          cluster_.FindNode(id)->Find(group_.group);
+          cluster_.FindNode(id)->FindReplica(group_.group);
       if (replica == nullptr) return !cluster_.HostsReplica(id, group_.group);
       return replica->options().newest_format == kNewestFormat;
     });
@@ -151,7 +151,7 @@ std::vector<std::string> LockedKeys(const Cluster& cluster,
                                     const Recoverability& core) {
   std::set<std::string> keys;
   const auto add = [&](Slice key) {
-    keys.emplace(shard::UserKey(cluster.table().placement(), key));
+    keys.emplace(shard::UserKey(cluster.shard_table().placement(), key));
   };
   VisitLockHolders(cluster, core, [&](const replica::Replica& replica) {
     for (const auto& [id, record] : *replica.transactions()) {
@@ -178,23 +178,23 @@ PurgeResult AwaitPurge(const Scenario& scenario, const Cluster& cluster,
                        const Recoverability& core,
                        const FinalReads& final_reads,
                        absl::FunctionRef<bool(Nanos pause)> dump_after) {
-  if (!absl::c_all_of(core.Core(), MayPurge)) return {};
+  if (!absl::c_all_of(core.CoreNodes(), MayPurge)) return {};
   if (!dump_after(0) || !final_reads.dumps_done()) return {};
   auto left = final_reads.Tombstones();
-  PurgeResult result{.tombstones = left.size(), .left = {}};
+  PurgeResult result{.tombstones = left.size(), .unpurged_keys = {}};
   for (const auto& node : cluster.nodes()) {
-    node->KeepTombstonesFor(kKeepTombstones);
+    node->KeepTombstonesFor(kTombstoneRetention);
   }
   const Nanos limit =
       kSecond + RepairTimeOf(scenario) + Kv(scenario.cluster).keep_tombstones;
   for (Nanos waited = 0; !left.empty() && waited < limit;) {
-    const Nanos pause = waited + 2 * kKeepTombstones;
+    const Nanos pause = waited + 2 * kTombstoneRetention;
     if (!dump_after(pause) || !final_reads.dumps_done()) return {};
     waited += pause;
     const auto stored = final_reads.Tombstones();
     std::erase_if(left, [&](const auto& one) { return !stored.contains(one); });
   }
-  for (const auto& [key, tag] : left) result.left.push_back(key);
+  for (const auto& [key, tag] : left) result.unpurged_keys.push_back(key);
   return result;
 }
 

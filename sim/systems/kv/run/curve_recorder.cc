@@ -10,7 +10,7 @@ namespace wringer::sim {
 namespace {
 
 // The run calls Poll every 10 ms, so each bucket gets at least one sample.
-constexpr Nanos kFirstWidth = 20 * kMillisecond;
+constexpr Nanos kInitialBucketWidth = 20 * kMillisecond;
 constexpr Nanos kPollsPerBucket = 8;
 
 bool ReceivesLogEntries(const replication::Status& leader, NodeId node) {
@@ -28,11 +28,11 @@ NodeWork WorkOf(const SimNode& node) {
   for (const auto& replica : node.replicas()) {
     if (replica->status() == nullptr) continue;
     const storage::EngineStats stats = replica->engine_stats();
-    work += {.stalled = stats.stalled,
+    work += {.write_stall_time = stats.stall_time,
              .flushes = stats.checkpoints,
-             .merged = stats.merged_bytes,
-             .received = replica->Inspect().snapshot_progress,
-             .executed = replica->counters().entries_applied};
+             .compacted_bytes = stats.merged_bytes,
+             .snapshot_bytes_received = replica->Inspect().snapshot_progress,
+             .entries_applied = replica->counters().entries_applied};
   }
   return work;
 }
@@ -49,15 +49,17 @@ std::uint64_t LogBytesOf(const SimNode& node) {
 }
 
 // The work done since `before`. Counters begin at 0 again after a restart.
-NodeWork Added(const NodeWork& before, const NodeWork& now) {
+NodeWork WorkSince(const NodeWork& before, const NodeWork& now) {
   const auto added = [](auto was, auto is) {
     return is >= was ? is - was : is;
   };
-  return {.stalled = added(before.stalled, now.stalled),
-          .flushes = added(before.flushes, now.flushes),
-          .merged = added(before.merged, now.merged),
-          .received = added(before.received, now.received),
-          .executed = added(before.executed, now.executed)};
+  return {
+      .write_stall_time = added(before.write_stall_time, now.write_stall_time),
+      .flushes = added(before.flushes, now.flushes),
+      .compacted_bytes = added(before.compacted_bytes, now.compacted_bytes),
+      .snapshot_bytes_received =
+          added(before.snapshot_bytes_received, now.snapshot_bytes_received),
+      .entries_applied = added(before.entries_applied, now.entries_applied)};
 }
 
 }  // namespace
@@ -66,18 +68,18 @@ CurveRecorder::CurveRecorder(const Cluster* cluster,
                              std::optional<std::uint64_t> max_lag)
     : cluster_(cluster),
       max_lag_(max_lag),
-      width_(kFirstWidth),
+      bucket_width_(kInitialBucketWidth),
       next_poll_(std::numeric_limits<Nanos>::max()) {
   for (const auto& node : cluster->nodes())
     nodes_.emplace_back().node = node.get();
-  if (cluster->stores() != nullptr) return;
+  if (cluster->store_mirror() != nullptr) return;
   for (const client::GroupNodes& group : cluster->all_groups()) {
     Group& one = groups_.emplace_back();
     one.id = group.group;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
       const NodeId id = nodes_[i].node->id();
       if (absl::c_binary_search(group.nodes, id)) {
-        one.copies.emplace_back().node = i;
+        one.replicas.emplace_back().node = i;
       }
     }
   }
@@ -88,8 +90,8 @@ void CurveRecorder::Start(Nanos now) {
   for (Node& node : nodes_) {
     node.queue_time = node.node->disk().device().queue_time().Until(now);
     node.work = WorkOf(*node.node);
-    node.node->disk()
-        .TakePeakBytes();  // disk usage before the load does not count
+    // Disk usage before the load does not count.
+    node.node->disk().TakePeakBytes();
   }
 }
 
@@ -98,7 +100,7 @@ void CurveRecorder::UpdateMembers(NodeId leader,
                                   Group* group) const {
   group->leader = leader;
   group->voters_version = status.voters_version;
-  for (Copy& copy : group->copies) {
+  for (ReplicaProgress& copy : group->replicas) {
     copy.member = ReceivesLogEntries(status, nodes_[copy.node].node->id());
   }
 }
@@ -107,21 +109,22 @@ void CurveRecorder::SampleLogs(Group* group) {
   std::optional<LogPosition> newest;  // unset: no replica runs
   NodeId leader;
   const replication::Status* leads = nullptr;
-  for (Copy& copy : group->copies) {
+  for (ReplicaProgress& copy : group->replicas) {
     const SimNode& node = *nodes_[copy.node].node;
-    const replica::Replica* const replica = node.Find(group->id);
+    const replica::Replica* const replica = node.FindReplica(group->id);
     const replication::Status* const status =
         replica == nullptr ? nullptr : replica->status();
     if (status == nullptr) continue;
     // A replica that replays its own log after a restart has not fallen behind.
     const LogPosition applied = replica->applied();
     const bool replays = applied.index < copy.executed.index &&
-                         copy.executed.index <= status->last.index;
+                         copy.executed.index <= status->last_log.index;
     if (!replays) copy.executed = applied;
     newest = std::max(newest.value_or(copy.executed), copy.executed);
     if (status->role != replication::Role::kLeader) continue;
     nodes_[copy.node].backlog +=
-        status->last.index - std::min(status->last.index, copy.executed.index);
+        status->last_log.index -
+        std::min(status->last_log.index, copy.executed.index);
     if (leads != nullptr && leads->term > status->term) continue;
     leads = status;
     leader = node.id();
@@ -131,7 +134,7 @@ void CurveRecorder::SampleLogs(Group* group) {
                            leads->voters_version != group->voters_version)) {
     UpdateMembers(leader, *leads, group);
   }
-  for (const Copy& copy : group->copies) {
+  for (const ReplicaProgress& copy : group->replicas) {
     const LogIndex reached = copy.executed.index;
     if (!copy.member || reached >= group->newest.index) continue;
     nodes_[copy.node].lag += group->newest.index.value() - reached.value();
@@ -143,12 +146,12 @@ void CurveRecorder::SampleStores() {
     // While a node boots, the simulator's record of its keys (StoreMirror) is
     // incomplete. So keep the previous lag.
     if (node.node->up() && !node.node->serving()) continue;
-    node.lag = cluster_->stores()->KeysBehind(node.node->id());
+    node.lag = cluster_->store_mirror()->KeysBehind(node.node->id());
   }
 }
 
 void CurveRecorder::SampleLag() {
-  if (cluster_->stores() != nullptr) {
+  if (cluster_->store_mirror() != nullptr) {
     SampleStores();
   } else {
     for (Node& node : nodes_) node.lag = node.backlog = 0;
@@ -159,12 +162,14 @@ void CurveRecorder::SampleLag() {
 void CurveRecorder::RecordLagPeriods(Nanos now) {
   if (now != last_poll_) SampleLag();  // otherwise Record has just done this
   for (Node& node : nodes_) {
-    const bool was_behind = std::exchange(node.behind, node.lag > *max_lag_);
-    if (!node.behind) continue;
-    if (!was_behind) node.lag_periods.push_back({.first = now - start_});
+    const bool was_behind =
+        std::exchange(node.is_lagging, node.lag > *max_lag_);
+    if (!node.is_lagging) continue;
+    if (!was_behind)
+      node.lag_periods.push_back({.first_sample_at = now - start_});
     LagPeriod& spell = node.lag_periods.back();
-    spell.last = now - start_;
-    spell.greatest = std::max(spell.greatest, node.lag);
+    spell.last_sample_at = now - start_;
+    spell.max_lag = std::max(spell.max_lag, node.lag);
   }
 }
 
@@ -173,53 +178,56 @@ void CurveRecorder::Record(Nanos now) {
   // Returns the bucket of time `at`. A bucket includes its end, not its start.
   const auto bucket_of = [this](Nanos at) {
     return static_cast<std::size_t>(std::max<Nanos>(0, at - start_ - 1) /
-                                    width_);
+                                    bucket_width_);
   };
   while (bucket_of(now) >= kMaxBuckets) MergeBuckets();
-  CountWaiting(now);
+  CountQueuedMessages(now);
   const std::size_t bucket = bucket_of(now);
-  observed_.resize(std::max(observed_.size(), bucket + 1));
-  observed_[bucket] += now - last_poll_;
+  bucket_durations_.resize(std::max(bucket_durations_.size(), bucket + 1));
+  bucket_durations_[bucket] += now - last_poll_;
   for (Node& node : nodes_) {
-    node.points.resize(observed_.size());
+    node.points.resize(bucket_durations_.size());
     Point& point = node.points[bucket];
     const Nanos total = node.node->disk().device().queue_time().Until(now);
     point.queue_time += total - node.queue_time;
     point.lag = std::max(point.lag, node.lag);
     point.backlog = std::max(point.backlog, node.backlog);
-    point.waiting = std::max(point.waiting, node.waiting);
+    point.queued_messages =
+        std::max(point.queued_messages, node.queued_messages);
     point.disk_used =
         std::max(point.disk_used, node.node->disk().TakePeakBytes());
-    point.log = std::max(point.log, LogBytesOf(*node.node));
+    point.log_bytes = std::max(point.log_bytes, LogBytesOf(*node.node));
     const NodeWork work = WorkOf(*node.node);
-    point.work += Added(std::exchange(node.work, work), work);
+    point.work += WorkSince(std::exchange(node.work, work), work);
     node.queue_time = total;
   }
   last_poll_ = now;
-  next_poll_ = now + width_ / kPollsPerBucket;
+  next_poll_ = now + bucket_width_ / kPollsPerBucket;
 }
 
 // Counts the messages that wait for each node. This visits all links and their
 // messages, so it is done less often if there are many nodes or messages.
-void CurveRecorder::CountWaiting(Nanos now) {
+void CurveRecorder::CountQueuedMessages(Nanos now) {
   constexpr std::uint64_t kFew = 1000;
-  if (now < next_count_) return;
+  if (now < next_queue_sample_) return;
   const SimNetwork& network = cluster_->network();
-  for (Node& node : nodes_) node.waiting = network.WaitingFor(node.node->id());
+  for (Node& node : nodes_)
+    node.queued_messages = network.CountWaitingMessages(node.node->id());
   const std::uint64_t nodes = nodes_.size();
   const auto pause = static_cast<Nanos>(1 + network.in_flight() / kFew +
                                         nodes * nodes * nodes / (100 * kFew));
-  next_count_ = now + width_ * pause;
+  next_queue_sample_ = now + bucket_width_ * pause;
 }
 
 void CurveRecorder::MergeBuckets() {
-  width_ *= 2;
-  const std::size_t pairs = (observed_.size() + 1) / 2;
-  observed_.resize(2 * pairs);
+  bucket_width_ *= 2;
+  const std::size_t pairs = (bucket_durations_.size() + 1) / 2;
+  bucket_durations_.resize(2 * pairs);
   for (std::size_t i = 0; i < pairs; ++i) {
-    observed_[i] = observed_[2 * i] + observed_[2 * i + 1];
+    bucket_durations_[i] =
+        bucket_durations_[2 * i] + bucket_durations_[2 * i + 1];
   }
-  observed_.resize(pairs);
+  bucket_durations_.resize(pairs);
   for (Node& node : nodes_) {
     std::vector<Point>& points = node.points;
     points.resize(2 * pairs);
@@ -229,9 +237,10 @@ void CurveRecorder::MergeBuckets() {
       both.lag = std::max(both.lag, next.lag);
       both.backlog = std::max(both.backlog, next.backlog);
       both.queue_time += next.queue_time;
-      both.waiting = std::max(both.waiting, next.waiting);
+      both.queued_messages =
+          std::max(both.queued_messages, next.queued_messages);
       both.disk_used = std::max(both.disk_used, next.disk_used);
-      both.log = std::max(both.log, next.log);
+      both.log_bytes = std::max(both.log_bytes, next.log_bytes);
       both.work += next.work;
       points[i] = both;
     }
@@ -241,19 +250,19 @@ void CurveRecorder::MergeBuckets() {
 
 NodeCurves CurveRecorder::Curves() const {
   NodeCurves curves;
-  curves.bucket = width_;
+  curves.bucket_width = bucket_width_;
   for (const Node& node : nodes_) {
     NodeCurve& curve = curves.nodes.emplace_back();
     curve.node = node.node->id();
     curve.lag_periods = node.lag_periods;
     for (std::size_t i = 0; i < node.points.size(); ++i) {
       const Point& point = node.points[i];
-      const Nanos time = std::max<Nanos>(1, observed_[i]);
+      const Nanos time = std::max<Nanos>(1, bucket_durations_[i]);
       curve.lag.push_back(point.lag);
-      curve.backlog.push_back(point.backlog);
-      curve.waiting.push_back(point.waiting);
+      curve.unapplied_entries.push_back(point.backlog);
+      curve.cpu_queue.push_back(point.queued_messages);
       curve.disk_used.push_back(point.disk_used);
-      curve.log.push_back(point.log);
+      curve.log_bytes.push_back(point.log_bytes);
       curve.work.push_back(point.work);
       curve.disk_queue.push_back(
           static_cast<std::uint64_t>(point.queue_time * 1000 / time));

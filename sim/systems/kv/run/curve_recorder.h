@@ -30,22 +30,22 @@ class CurveRecorder {
   void Start(Nanos now);
   void Poll(Nanos now) {
     if (now >= next_poll_) Record(now);
-    if (max_lag_ && !observed_.empty()) RecordLagPeriods(now);
+    if (max_lag_ && !bucket_durations_.empty()) RecordLagPeriods(now);
   }
   NodeCurves Curves() const;
 
  private:
   // A replica. Keeps its last values while its node is down or boots.
-  struct Copy {
+  struct ReplicaProgress {
     std::size_t node = 0;  // index in nodes_
     LogPosition executed;
     bool member = true;  // false: removed from the group; gets no new entries
   };
   struct Group {
     GroupId id;
-    std::vector<Copy> copies;
+    std::vector<ReplicaProgress> replicas;
     LogPosition newest;  // the newest entry that any copy has executed
-    // The leader whose member list was used to set Copy::member.
+    // The leader whose member list was used to set ReplicaProgress::member.
     NodeId leader;
     std::uint64_t voters_version = 0;
   };
@@ -53,21 +53,22 @@ class CurveRecorder {
     std::uint64_t lag = 0;
     std::uint64_t backlog = 0;
     Nanos queue_time = 0;
-    std::uint64_t waiting = 0;
+    std::uint64_t queued_messages = 0;
     std::uint64_t disk_used = 0;
-    std::uint64_t log = 0;
+    std::uint64_t log_bytes = 0;
     NodeWork work;
   };
   struct Node {
     const SimNode* node = nullptr;
     std::uint64_t lag = 0;      // now
     std::uint64_t backlog = 0;  // now
-    std::uint64_t waiting = 0;  // messages queued for the CPU (CountWaiting)
-    Nanos queue_time = 0;       // its disk's total, at the last sample
-    NodeWork work;              // total since its start, at the last sample
+    // Messages queued for the CPU (CountQueuedMessages).
+    std::uint64_t queued_messages = 0;
+    Nanos queue_time = 0;  // its disk's total, at the last sample
+    NodeWork work;         // total since its start, at the last sample
     std::vector<Point> points;
     std::vector<LagPeriod> lag_periods;
-    bool behind = false;  // the last of `lag_periods` has not ended
+    bool is_lagging = false;  // the last of `lag_periods` has not ended
   };
 
   void Record(Nanos now);
@@ -78,18 +79,18 @@ class CurveRecorder {
   void UpdateMembers(NodeId leader, const replication::Status& status,
                      Group* group) const;
   void MergeBuckets();
-  void CountWaiting(Nanos now);
+  void CountQueuedMessages(Nanos now);
 
   const Cluster* const cluster_;
   const std::optional<std::uint64_t> max_lag_;
   std::vector<Node> nodes_;
-  std::vector<Group> groups_;    // empty in models without a log
-  std::vector<Nanos> observed_;  // the time that each bucket covers
-  Nanos width_;
+  std::vector<Group> groups_;            // empty in models without a log
+  std::vector<Nanos> bucket_durations_;  // the time that each bucket covers
+  Nanos bucket_width_;
   Nanos start_ = 0;
   Nanos last_poll_ = 0;
   Nanos next_poll_;
-  Nanos next_count_ = 0;
+  Nanos next_queue_sample_ = 0;
 };
 
 }  // namespace wringer::sim

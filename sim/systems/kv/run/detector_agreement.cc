@@ -18,23 +18,24 @@ DetectorAgreement::DetectorAgreement(const Scenario& scenario,
       std::max(scenario.run.settle, 2 * (round * spec.interval + spec.timeout));
   for (const SimNode* of : core) {
     for (const SimNode* about : core) {
-      if (of != about) open_.push_back({of, about});
+      if (of != about) remaining_suspicions_.push_back({of, about});
     }
   }
 }
 
 bool DetectorAgreement::Reached() {
-  std::erase_if(open_, [](const Suspicion& opinion) {
-    return !opinion.of->serving() || !opinion.about->serving() ||
-           !opinion.of->process().Suspects(opinion.about->id());
+  std::erase_if(remaining_suspicions_, [](const Suspicion& opinion) {
+    return !opinion.observer->serving() || !opinion.suspect->serving() ||
+           !opinion.observer->first_replica().Suspects(opinion.suspect->id());
   });
-  return open_.empty();
+  return remaining_suspicions_.empty();
 }
 
 std::string DetectorAgreement::DescribeFalseSuspicion() const {
-  if (open_.empty()) return "";
-  return absl::StrCat(NodeName(open_[0].of->id()), " considers ",
-                      NodeName(open_[0].about->id()), " dead");
+  if (remaining_suspicions_.empty()) return "";
+  return absl::StrCat(
+      NodeName(remaining_suspicions_[0].observer->id()), " considers ",
+      NodeName(remaining_suspicions_[0].suspect->id()), " dead");
 }
 
 }  // namespace wringer::sim

@@ -39,12 +39,13 @@ class DetectorAgreement {
 
  private:
   struct Suspicion {
-    const SimNode* of;
-    const SimNode* about;
+    const SimNode* observer;
+    const SimNode* suspect;
   };
 
   Nanos timeout_;
-  std::vector<Suspicion> open_;  // suspected in every call so far
+  // Suspected in every call so far.
+  std::vector<Suspicion> remaining_suspicions_;
 };
 
 }  // namespace wringer::sim

@@ -8,7 +8,7 @@
 namespace wringer::sim {
 
 void FinalReads::StartReads() {
-  OpSource& source = cluster_->source();
+  OpSource& source = cluster_->op_source();
   std::vector<PlannedOp> gets;
   for (std::uint64_t key = 0; key < source.key_count(); ++key) {
     gets.push_back(source.MakeGet(key, ScriptOpId(kFinalReadIds, key)));
@@ -25,7 +25,7 @@ void FinalReads::StartReads() {
 
 std::vector<std::uint64_t> FinalReads::UnreadKeys() const {
   const std::uint64_t first = ScriptOpId(kFinalReadIds, 0).value();
-  const std::uint64_t keys = cluster_->source().key_count();
+  const std::uint64_t keys = cluster_->op_source().key_count();
   std::vector<std::uint64_t> unread;
   for (const reports::Operation& op : history_->ops()) {
     if (op.op_id < first || op.op_id >= first + keys) continue;
@@ -35,7 +35,7 @@ std::vector<std::uint64_t> FinalReads::UnreadKeys() const {
 }
 
 void FinalReads::StartDumps() {
-  const std::vector<const SimNode*> core = core_->Core();
+  const std::vector<const SimNode*> core = recoverability_->CoreNodes();
   state_->dumps.clear();
   state_->groups_read.clear();
   state_->txn_versions.clear();
@@ -54,12 +54,12 @@ void FinalReads::StartDumps() {
     if (!asked || !node->up() || node->id() == cluster_->Witness()) continue;
     state_->dumps.back().applied = node->Inspect().applied.index.value();
     for (const auto& replica : node->replicas()) {
-      if (!core_->IsMember(node->id(), replica->group())) continue;
+      if (!recoverability_->IsMember(node->id(), replica->group())) continue;
       if (!node->Serves(replica->group())) {
         state_->dumps.back().unreadable = true;
         continue;
       }
-      ++state_->dumps.back().open;
+      ++state_->dumps.back().pending_replicas;
       StartDump(node.get(), replica->group(), place);
     }
   }
@@ -69,8 +69,9 @@ namespace {
 
 // Adds the tombstones that the replica has purged, so that the checkers know
 // which deletion removed each absent key.
-void AddPurged(const StringMap<OpId>& purged, shard::Placement placement,
-               std::vector<SimNode::StoredItem>* items) {
+void AddPurgedTombstones(const StringMap<OpId>& purged,
+                         shard::Placement placement,
+                         std::vector<SimNode::StoredItem>* items) {
   if (purged.empty()) return;
   StringSet stored;
   for (const SimNode::StoredItem& item : *items) stored.insert(item.key);
@@ -89,37 +90,38 @@ void AddPurged(const StringMap<OpId>& purged, shard::Placement placement,
 // '/' (IsTxnKey) that no transaction in the history uses, such as the counters
 // and sets of `merge` operations.
 void FinalReads::StartDump(SimNode* node, GroupId group, std::size_t place) {
-  ++state_->dumps_open;
+  ++state_->pending_dumps;
   // An engine that detects damage reports an error instead of returning the
   // data. That is correct behaviour and not a finding, but the data is then
   // unknown.
   const bool corrupt = node->node_disk().corrupt();
-  node->Dump(group, [state = state_, cluster = cluster_, group, place, corrupt](
-                        std::vector<SimNode::StoredItem> items,
-                        absl::Status audit) {
-    Dump& taken = state->dumps[place];
-    taken.unreadable |= !audit.ok() && !absl::IsInternal(audit);
-    const shard::Table& table = cluster->table();
-    if (const PurgeLedger* const purges = cluster->purges()) {
-      AddPurged(purges->PurgedOn(group, taken.node), table.placement(), &items);
-    }
-    for (SimNode::StoredItem& item : items) {
-      if (table.Find(item.key).group != group) continue;
-      item.key = std::string(shard::UserKey(table.placement(), item.key));
-      if (TxnSource::IsTxnKey(item.key)) {
-        if (audit.ok()) state->txn_versions[item.key] = item.tag.value();
-        if (!state->txn_keys.contains(item.key)) continue;
-      }
-      taken.items.push_back(std::move(item));
-    }
-    if (audit.ok()) state->groups_read.insert(group);
-    const bool waived =
-        corrupt && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
-    if (!waived) taken.audit.Update(audit);
-    if (--taken.open == 0) taken.complete = !taken.unreadable;
-    if (taken.unreadable) taken.items.clear();
-    --state->dumps_open;
-  });
+  node->Dump(
+      group, [state = state_, cluster = cluster_, group, place, corrupt](
+                 std::vector<SimNode::StoredItem> items, absl::Status audit) {
+        Dump& taken = state->dumps[place];
+        taken.unreadable |= !audit.ok() && !absl::IsInternal(audit);
+        const shard::Table& table = cluster->shard_table();
+        if (const PurgeLedger* const purges = cluster->purge_ledger()) {
+          AddPurgedTombstones(purges->PurgedOn(group, taken.node),
+                              table.placement(), &items);
+        }
+        for (SimNode::StoredItem& item : items) {
+          if (table.Find(item.key).group != group) continue;
+          item.key = std::string(shard::UserKey(table.placement(), item.key));
+          if (TxnSource::IsTxnKey(item.key)) {
+            if (audit.ok()) state->txn_versions[item.key] = item.tag.value();
+            if (!state->txn_keys.contains(item.key)) continue;
+          }
+          taken.items.push_back(std::move(item));
+        }
+        if (audit.ok()) state->groups_read.insert(group);
+        const bool waived =
+            corrupt && (absl::IsDataLoss(audit) || absl::IsUnavailable(audit));
+        if (!waived) taken.audit.Update(audit);
+        if (--taken.pending_replicas == 0) taken.complete = !taken.unreadable;
+        if (taken.unreadable) taken.items.clear();
+        --state->pending_dumps;
+      });
 }
 
 void FinalReads::Audit(RunOracles* oracles) const {
@@ -128,8 +130,10 @@ void FinalReads::Audit(RunOracles* oracles) const {
   }
 }
 
-void FinalReads::Write(Nanos healed, std::optional<Nanos> converged_after,
-                       std::optional<Nanos> limit, NodeId reference_node) {
+void FinalReads::RecordFinalState(Nanos healed,
+                                  std::optional<Nanos> converged_after,
+                                  std::optional<Nanos> limit,
+                                  NodeId reference_node) {
   reports::FinalState& final_state = history_->final_state();
   final_state.recorded = true;
   final_state.healed_ns = healed;
@@ -159,7 +163,7 @@ std::map<reports::KeyId, reports::Tag> FinalReads::TxnVersions(
   for (reports::KeyId key = 0; key < history_->key_count(); ++key) {
     const Slice name = history_->key_name(key);
     if (!TxnSource::IsTxnKey(name)) continue;
-    const GroupId group = cluster_->table().FindUserKey(name).group;
+    const GroupId group = cluster_->shard_table().FindUserKey(name).group;
     if (!state_->groups_read.contains(group)) continue;
     const auto held = state_->txn_versions.find(std::string(name));
     const OpId tag(held == state_->txn_versions.end() ? reports::kInitialTag
@@ -182,23 +186,23 @@ std::set<std::pair<std::string, OpId>> FinalReads::Tombstones() const {
 
 std::vector<reports::KeyOwners> FinalReads::FindOwners() const {
   std::vector<reports::KeyOwners> all;
-  StoreMirror* stores = cluster_->stores();
+  StoreMirror* stores = cluster_->store_mirror();
   if (stores == nullptr && !cluster_->sharded()) return all;
   std::vector<std::string> names(state_->txn_keys.begin(),
                                  state_->txn_keys.end());
-  for (std::uint64_t key = 0; key < cluster_->source().key_count(); ++key) {
-    names.push_back(cluster_->source().KeyName(key));
+  for (std::uint64_t key = 0; key < cluster_->op_source().key_count(); ++key) {
+    names.push_back(cluster_->op_source().KeyName(key));
   }
   for (const std::string& name : names) {
     reports::KeyOwners owners{.key = history_->InternKey(name)};
     const std::vector<NodeId> nodes = stores != nullptr
                                           ? stores->Owners(name)
                                           : cluster_->NodesHostingKey(name);
-    const GroupId group = cluster_->table().FindUserKey(name).group;
+    const GroupId group = cluster_->shard_table().FindUserKey(name).group;
     for (const NodeId node : nodes) {
       // A new member may have no replica yet.
       const bool dumped =
-          stores != nullptr || (core_->IsMember(node, group) &&
+          stores != nullptr || (recoverability_->IsMember(node, group) &&
                                 cluster_->FindNode(node)->Serves(group));
       if (!dumped) continue;
       owners.nodes.push_back(history_->InternName(NodeName(node)));

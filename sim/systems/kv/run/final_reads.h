@@ -27,7 +27,7 @@ class FinalReads {
   FinalReads(Cluster* cluster, const Recoverability* core,
              reports::History* history)
       : cluster_(cluster),
-        core_(core),
+        recoverability_(core),
         history_(history),
         state_(std::make_shared<State>()) {}
 
@@ -38,7 +38,7 @@ class FinalReads {
   // Reads all data of the serving replicas in the core. May be called again
   // once the dumps are done; the new dumps replace the old ones.
   void StartDumps();
-  bool dumps_done() const { return state_->dumps_open == 0; }
+  bool dumps_done() const { return state_->pending_dumps == 0; }
 
   // Reports replicas whose data does not match the hash that they keep of it,
   // or cannot be read although no fault damaged the disk.
@@ -47,8 +47,8 @@ class FinalReads {
   // `limit`: how long the replicas may take to converge after that.
   // `reference_node` is the replica whose data counts as the data of the
   // cluster; kNoNode in leaderless models.
-  void Write(Nanos healed, std::optional<Nanos> converged_after,
-             std::optional<Nanos> limit, NodeId reference_node);
+  void RecordFinalState(Nanos healed, std::optional<Nanos> converged_after,
+                        std::optional<Nanos> limit, NodeId reference_node);
   // Returns the final version of each key that transactions use. A key is
   // missing if none of its replicas could be read. Adds the keys whose version
   // has expired to `*expired`.
@@ -60,14 +60,14 @@ class FinalReads {
  private:
   void StartDump(SimNode* node, GroupId group, std::size_t place);
   // Returns the nodes that must hold each key now. The membership may change
-  // before Write is called.
+  // before RecordFinalState is called.
   std::vector<reports::KeyOwners> FindOwners() const;
 
   struct Dump {
     NodeId node;
     std::uint64_t applied = 0;
-    std::size_t open = 0;     // replicas whose dump is still running
-    bool unreadable = false;  // at least one replica cannot be read
+    std::size_t pending_replicas = 0;  // replicas whose dump is still running
+    bool unreadable = false;           // at least one replica cannot be read
     bool complete = false;
     std::vector<SimNode::StoredItem> items;
     absl::Status audit;
@@ -75,7 +75,7 @@ class FinalReads {
   // Shared with the callbacks that fill it, which may outlive FinalReads.
   struct State {
     bool reads_done = false;
-    std::size_t dumps_open = 0;
+    std::size_t pending_dumps = 0;
     std::vector<Dump> dumps;
     std::set<GroupId> groups_read;
     std::set<std::string> txn_keys;  // keys of the recorded transactions
@@ -83,7 +83,7 @@ class FinalReads {
   };
 
   Cluster* cluster_;
-  const Recoverability* core_;
+  const Recoverability* recoverability_;
   reports::History* history_;
   std::shared_ptr<State> state_;
   std::vector<reports::KeyOwners> owners_;  // owners when the dumps began

@@ -20,7 +20,7 @@ class GroupState : public ClusterState {
   // arguments outlive this object.
   GroupState(const Cluster* cluster, const client::GroupNodes* group,
              const std::set<NodeId>* corrupt)
-      : cluster_(cluster), group_(group), corrupt_(*corrupt) {}
+      : cluster_(cluster), group_(group), corrupt_nodes_(*corrupt) {}
 
   GroupId group() const { return group_->group; }
 
@@ -34,7 +34,8 @@ class GroupState : public ClusterState {
   }
   bool ConfigMemberLostState(NodeId member) const final {
     const SimNode* node = cluster_->FindProcess(member);
-    return node->serving() && !node->process().election().min_log_for_vote;
+    return node->serving() &&
+           !node->first_replica().election().min_log_for_vote;
   }
   const replication::ClusterView* ConfigView() const final {
     return cluster_->ConfigView();
@@ -45,15 +46,15 @@ class GroupState : public ClusterState {
     const bool serves = node != nullptr && node->Serves(group());
     return serves ? ReplicaOf(replica)->status() : nullptr;
   }
-  std::optional<LogPosition> VotesFrom(NodeId replica) const final {
+  std::optional<LogPosition> MinLogPositionForVote(NodeId replica) const final {
     return ReplicaOf(replica)->election().min_log_for_vote;
   }
-  LogPosition DurableLog(NodeId replica) const final {
+  LogPosition DurableLogEnd(NodeId replica) const final {
     return ReplicaOf(replica)->Inspect().durable.log;
   }
   bool LogWasRolledBack(NodeId replica) const final {
-    return corrupt_.contains(replica) &&
-           DurableLog(replica) < cluster_->LongestLog(replica, group());
+    return corrupt_nodes_.contains(replica) &&
+           DurableLogEnd(replica) < cluster_->LongestLog(replica, group());
   }
 
  protected:
@@ -61,12 +62,12 @@ class GroupState : public ClusterState {
 
  private:
   const replica::Replica* ReplicaOf(NodeId node) const {
-    return cluster_->FindNode(node)->Find(group_->group);
+    return cluster_->FindNode(node)->FindReplica(group_->group);
   }
 
   const Cluster* const cluster_;
   const client::GroupNodes* const group_;
-  const std::set<NodeId>& corrupt_;
+  const std::set<NodeId>& corrupt_nodes_;
 };
 
 // The state of a group as if the nodes in `lost` had failed permanently.
@@ -76,14 +77,14 @@ class GroupStateWithLostNodes final : public GroupState {
                           const client::GroupNodes* group,
                           const std::set<NodeId>* corrupt,
                           const std::set<NodeId>* lost)
-      : GroupState(cluster, group, corrupt), lost_(*lost) {}
+      : GroupState(cluster, group, corrupt), lost_nodes_(*lost) {}
 
-  bool IsLost(NodeId node) const override { return lost_.contains(node); }
+  bool IsLost(NodeId node) const override { return lost_nodes_.contains(node); }
   bool HaltedOnCorruption(NodeId) const override { return false; }
   const char* DescribeLoss() const override { return " failed permanently"; }
 
  private:
-  const std::set<NodeId>& lost_;
+  const std::set<NodeId>& lost_nodes_;
 };
 
 }  // namespace wringer::sim

@@ -43,7 +43,7 @@ FailureMode DrawFailureMode(const Scenario& scenario, NodeId node,
       FailureMode::kCutOff,         FailureMode::kPaused,
       FailureMode::kAsIs,           FailureMode::kInboundBlocked,
       FailureMode::kOutboundBlocked};
-  RandomStream draw(seed, Purpose("core.fate"), node.value());
+  RandomStream draw(seed, PurposeId("core.fate"), node.value());
   const FailureMode fate = kFates[draw.Below(std::size(kFates))];
   if (kept_down) return FailureMode::kAsIs;
   const bool one_way = fate == FailureMode::kInboundBlocked ||
@@ -62,7 +62,8 @@ std::vector<Target> AllNodesExcept(NodeId node, const Cluster& cluster) {
   return others;
 }
 
-FaultSpec Failure(FailureMode fate, NodeId node, const Cluster& cluster) {
+FaultSpec PermanentFailureFault(FailureMode fate, NodeId node,
+                                const Cluster& cluster) {
   FaultSpec fault;
   fault.id = absl::StrCat("for-good-", NodeName(node));
   switch (fate) {
@@ -99,13 +100,13 @@ bool CanServeWithoutLost(const Scenario& scenario, const Cluster& cluster,
                          const ClusterState& group) {
   const Design& design = DesignOf(scenario);
   const Nodes& configs = cluster.ConfigNodes();
-  return Remaining(configs, group).size() >= MajorityOf(configs) &&
+  return RemainingNodes(configs, group).size() >= MajorityOf(configs) &&
          design.ToleratesLostNodes(scenario, group);
 }
 
-std::optional<Waived> WhyGroupCannotServe(const Scenario& scenario,
-                                          const ClusterState& group,
-                                          bool reads) {
+std::optional<DetailedWaiver> WhyGroupCannotServe(const Scenario& scenario,
+                                                  const ClusterState& group,
+                                                  bool reads) {
   const Design& design = DesignOf(scenario);
   auto why = design.WhyNoRecovery(scenario, group);
   // These two keep the replicas from agreeing, but not from serving.
@@ -124,7 +125,7 @@ std::set<NodeId> DrawNodesToFail(const Scenario& scenario,
   const Nodes& configs =
       cluster.config_members().empty() ? Nodes{} : cluster.ConfigNodes();
   order.insert(order.end(), configs.begin(), configs.end());
-  RandomStream draw(seed, Purpose("core.lost"));
+  RandomStream draw(seed, PurposeId("core.lost"));
   for (std::size_t i = order.size(); i > 1; --i) {
     std::swap(order[i - 1], order[draw.Below(i)]);
   }
@@ -150,7 +151,7 @@ void FailPermanently(const Scenario& scenario, const Cluster& cluster,
   driver->HealAllBut(lost);
   for (const NodeId node : lost) {
     FailureMode fate =
-        DrawFailureMode(scenario, node, seed, driver->KeptDown(node));
+        DrawFailureMode(scenario, node, seed, driver->IsKeptDown(node));
     // A leader whose clock is stopped remains leader as long as it gets
     // requests. But its timers never fire, so it neither continues shard moves
     // nor appoints a new primary. So such a node is cut off.
@@ -158,7 +159,7 @@ void FailPermanently(const Scenario& scenario, const Cluster& cluster,
                       driver->IsClockFrozen(node);
     if (fate == FailureMode::kAsIs && idle) fate = FailureMode::kCutOff;
     if (fate != FailureMode::kAsIs)
-      driver->FireNow(Failure(fate, node, cluster));
+      driver->FireNow(PermanentFailureFault(fate, node, cluster));
   }
 }
 

@@ -27,9 +27,9 @@ bool CanServeWithoutLost(const Scenario& scenario, const Cluster& cluster,
                          const ClusterState& group);
 // Why the remaining nodes of the group cannot answer reads (if `reads`) or
 // writes, although the design could do without the lost ones at another time.
-std::optional<Waived> WhyGroupCannotServe(const Scenario& scenario,
-                                          const ClusterState& group,
-                                          bool reads);
+std::optional<DetailedWaiver> WhyGroupCannotServe(const Scenario& scenario,
+                                                  const ClusterState& group,
+                                                  bool reads);
 
 // Draws a random set of replicas and raft config nodes that the cluster can
 // lose all at once. It adds nodes as long as the design allows it. It assumes

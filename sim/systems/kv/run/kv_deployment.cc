@@ -44,8 +44,8 @@ constexpr Nanos kFinalReadsLimit = 30 * kSecond;
 // reserved memory costs nothing, but a growing vector copies its elements.
 constexpr std::size_t kReservedOperations = 1 << 17;
 
-reports::GroupOf OwnersIn(std::vector<TimestampedShardMap> tables,
-                          const reports::History& history) {
+reports::GroupOfKeyFn MakeGroupLookup(std::vector<TimestampedShardMap> tables,
+                                      const reports::History& history) {
   return [tables = std::move(tables), &history](reports::KeyId key, Nanos at) {
     auto table = absl::c_partition_point(
         tables,
@@ -79,7 +79,7 @@ class KvDeployment final : public Deployment,
   absl::Status Boot() override;
   void OnLoadBegins() override;
   void Observe() override;
-  void AddEngineWork(LoadWork* work) const override;
+  void AddEngineWork(LoadCounters* work) const override;
   RecoveryPolicy recovery_policy() const override;
   ServiceRequirement RequiredService(const FaultState& faults) override;
   Nanos HealFaults() override;
@@ -117,7 +117,7 @@ class KvDeployment final : public Deployment,
 
   void AddObserver(RunObserver* run_observer);
   void Preload();
-  void NoteWork();
+  void NotePendingWork();
   void AwaitBackgroundWork();
   bool AwaitAgreement();
   void AwaitDetectors();
@@ -125,14 +125,14 @@ class KvDeployment final : public Deployment,
   bool LossBlocksMove();
   bool TermWasReused() const {
     return absl::c_any_of(oracles_, [](const auto& oracles) {
-      return oracles->states().term_reused() ||
-             oracles->configs().before_regrant().has_value();
+      return oracles->state_oracle().term_reused() ||
+             oracles->config_oracle().findings_before_regrant().has_value();
     });
   }
   void ReadReplicas(FinalReads* final_reads);
   void CountLostBeyondAllLogs();
-  void CountLost(const std::vector<const SimNode*>& core);
-  absl::flat_hash_map<OpId, bool> KeptByLogs(
+  void CountLostWrites(const std::vector<const SimNode*>& core);
+  absl::flat_hash_map<OpId, bool> WriteSurvivalInLogs(
       const std::vector<const SimNode*>& core);
   std::vector<NodeId> HealedNodes() const;
   Nanos LateDiskErrorDeadline() const;
@@ -142,14 +142,14 @@ class KvDeployment final : public Deployment,
   void RunFinalReads();
   ProbeClient::ProbeContext ProbeContext() const;
   void CheckPurge();
-  void CollectCopies();
+  void CollectCopyChecks();
   void CollectOracles();
   void CollectMetrics();
 
   bool asks_query() const {
-    return options_.own.As<KvOptions>().query.has_value();
+    return options_.system_options.As<KvOptions>().query.has_value();
   }
-  bool over() const { return loop_.over(); }
+  bool over() const { return loop_.has_ended_early(); }
   // Waits until the cluster is ready, because a client's request to a booting
   // node would time out.
   void AwaitReady(Nanos deadline) {
@@ -196,27 +196,28 @@ class KvDeployment final : public Deployment,
   bool clients_started_ = false;
   bool fair_ = false;
   bool checks_done_ = false;  // only the last writes follow
-  Nanos late_disk_errors_until_ =
-      0;  // until then, healed faults may halt a node
+  // Until then, healed faults may halt a node.
+  Nanos late_disk_errors_until_ = 0;
   std::vector<std::uint64_t> unread_;  // keys whose final read failed
 };
 
 absl::Status KvDeployment::Create() {
   const bool watch_calls =
       options_.on_site ||
-      absl::c_any_of(testbed_.plan, [](const FaultSpec& fault) {
+      absl::c_any_of(testbed_.fault_plan, [](const FaultSpec& fault) {
         return HoldsThread(fault.trigger);
       });
   WR_ASSIGN_OR_RETURN(
-      cluster_, Cluster::Create(scenario_,
-                                {.watch_files = testbed_.WantsDiskEvents(),
-                                 .watch_calls = watch_calls,
-                                 .on_site = options_.on_site,
-                                 .links_duplicate = LinksMayDuplicate(
-                                     scenario_, testbed_.plan),
-                                 .shards = options_.own.As<KvOptions>().shards},
-                                &world_, &testbed_.trace, &result_.history));
-  if (options_.oracles) {
+      cluster_, Cluster::Create(
+                    scenario_,
+                    {.report_disk_events = testbed_.WantsDiskEvents(),
+                     .intercept_disk_calls = watch_calls,
+                     .on_site = options_.on_site,
+                     .links_may_duplicate =
+                         LinksMayDuplicate(scenario_, testbed_.fault_plan),
+                     .shards = options_.system_options.As<KvOptions>().shards},
+                    &world_, &testbed_.trace, &result_.history));
+  if (options_.enables_oracles) {
     for (const client::GroupNodes& group : cluster_->all_groups()) {
       oracles_.push_back(std::make_unique<RunOracles>(
           scenario_, cluster_.get(), &world_, &events_, group));
@@ -247,10 +248,10 @@ void KvDeployment::AddObserver(RunObserver* run_observer) {
   if (inside == nullptr) return;
   inside->AttachReplicas([this](NodeId id) { return ViewOfNode(id); });
   cluster_->AddObserver(inside);
-  const shard::Table table = TableOf(scenario_);
+  const shard::Table table = InitialShardTable(scenario_);
   for (const client::GroupNodes& group : GroupsOf(scenario_)) {
     Oracle* const observer = inside->AttachGroup(
-        {group.group, group.nodes, KeysOf(table, group.group)});
+        {group.group, group.nodes, KeyRangesOf(table, group.group)});
     if (observer != nullptr) cluster_->AddObserver(observer, group.group);
   }
 }
@@ -268,7 +269,7 @@ absl::Status KvDeployment::Boot() {
 // whole second. If the cluster is very slow, preloading stops early.
 void KvDeployment::Preload() {
   AwaitReady(world_.now() + kBootLimit);
-  OpSource& source = cluster_->source();
+  OpSource& source = cluster_->op_source();
   std::vector<PlannedOp> puts;
   for (std::uint64_t key = 0; key < source.key_count(); ++key) {
     puts.push_back(source.MakePut(key, ScriptOpId(kPreloadIds, key)));
@@ -299,13 +300,13 @@ void KvDeployment::Observe() {
   leaks_->Poll();
 }
 
-void KvDeployment::AddEngineWork(LoadWork* work) const {
+void KvDeployment::AddEngineWork(LoadCounters* work) const {
   for (const auto& node : cluster_->nodes()) {
     for (const auto& [group, one] : node->EngineWorkByGroup()) {
       const std::uint64_t instance =
           std::uint64_t{group.value()} << 32 | node->id().value();
-      work->busy[{Resource::kEngineReads, instance}] = one.busy.reads;
-      work->busy[{Resource::kEngineWrites, instance}] = one.busy.writes;
+      work->busy_time[{Resource::kEngineReads, instance}] = one.busy.reads;
+      work->busy_time[{Resource::kEngineWrites, instance}] = one.busy.writes;
       work->engine_bytes_written += one.bytes_written;
       work->cache_hits += one.cache_hits;
       work->cache_misses += one.cache_misses;
@@ -323,7 +324,7 @@ void KvDeployment::Start() {
 
 void KvDeployment::Stop() {
   cluster_->StopClients();
-  NoteWork();
+  NotePendingWork();
 }
 
 CallsView KvDeployment::Calls() const {
@@ -334,7 +335,8 @@ CallsView KvDeployment::Calls() const {
       Kv(scenario_.cluster).sessions <= scenario_.workload.clients;
   return {result_.history,
           cluster_->sharded()
-              ? OwnersIn(ShardMapsOf(cluster_->Tables()), result_.history)
+              ? MakeGroupLookup(ShardMapsOf(cluster_->ShardTableHistory()),
+                                result_.history)
               : nullptr,
           scenario_.workload.clients, loses_writes,
           fair_ && evicts ? "session unknown" : ""};
@@ -350,11 +352,11 @@ RecoveryPolicy KvDeployment::recovery_policy() const {
 }
 
 ServiceRequirement KvDeployment::RequiredService(const FaultState& faults) {
-  NoteWork();
-  return requirement_->At(faults);
+  NotePendingWork();
+  return requirement_->RequirementUnder(faults);
 }
 
-void KvDeployment::NoteWork() {
+void KvDeployment::NotePendingWork() {
   std::vector<Rule>& seen = result_.liveness.work_seen;
   for (const BackgroundWork& work : PendingWork(scenario_, *cluster_, *core_)) {
     if (!absl::c_linear_search(seen, work.rule)) seen.push_back(work.rule);
@@ -372,14 +374,14 @@ void KvDeployment::AwaitIdle() {
 
 Nanos KvDeployment::HealFaults() {
   cluster_->StopSupervisor();
-  core_->NoteFaults(testbed_.driver->Audit());
+  core_->NoteFaults(testbed_.driver->UpdateLedger());
   std::set<NodeId> lost;
-  if (scenario_.run.core == CoreRule::kSmallest) {
-    lost =
-        DrawNodesToFail(scenario_, *cluster_, core_->corrupt(), options_.seed);
+  if (scenario_.run.core == HealedCore::kSmallest) {
+    lost = DrawNodesToFail(scenario_, *cluster_, core_->corrupt_nodes(),
+                           options_.seed);
   }
   FailPermanently(scenario_, *cluster_, lost, options_.seed, testbed_.driver);
-  result_.lost.assign(lost.begin(), lost.end());
+  result_.lost_nodes.assign(lost.begin(), lost.end());
   core_->SetPermanentlyFailed(std::move(lost));
   late_disk_errors_until_ = std::max(LateDiskErrorDeadline(), LinksFreeAt());
   return late_disk_errors_until_;
@@ -390,7 +392,7 @@ std::vector<NodeId> KvDeployment::HealedNodes() const {
   std::vector<NodeId> all = cluster_->Replicas();
   const std::vector<NodeId>& configs = cluster_->ConfigNodes();
   all.insert(all.end(), configs.begin(), configs.end());
-  for (const NodeId node : result_.lost) std::erase(all, node);
+  for (const NodeId node : result_.lost_nodes) std::erase(all, node);
   return all;
 }
 
@@ -411,7 +413,7 @@ Nanos KvDeployment::LateDiskErrorDeadline() const {
 // ended. Returns the time of the last such arrival.
 Nanos KvDeployment::LinksFreeAt() const {
   Nanos at = 0;
-  for (const LedgerEntry& entry : testbed_.driver->Audit().entries()) {
+  for (const LedgerEntry& entry : testbed_.driver->UpdateLedger().entries()) {
     if (entry.fault.kind != FaultKind::kLink) continue;
     at = std::max(at, entry.ended_at + entry.effect.lingered_for);
   }
@@ -457,15 +459,15 @@ bool KvDeployment::AwaitAgreement() {
     if (i > 0 && !ShouldKeepWaiting(i, backlog, now)) break;
     backlog = now;
     if (!loop_.RunFor(SettlePeriodOf(scenario_), settled)) continue;
-    result_.converged_after = timer.took();
+    result_.converged_after = timer.time_to_agree();
     return true;
   }
   const Backlog now = BacklogOf(*core_, *cluster_);
-  result_.waited = world_.now() - began;
+  result_.stuck_wait_time = world_.now() - began;
   result_.stuck_on = DescribeUnsettledState(*core_, *cluster_);
-  result_.still_busy = IsBusy(backlog, now);
-  result_.only_work_left = core_->CoreConverged();
-  if (loop_.stop() == StopReason::kDeadlock) {
+  result_.still_making_progress = IsBusy(backlog, now);
+  result_.only_locks_or_move_left = core_->CoreConverged();
+  if (loop_.stop_reason() == StopReason::kDeadlock) {
     result_.stuck_on += ", and no events are pending (deadlock)";
   }
   if (DisksWereBusy(backlog, now)) {
@@ -480,7 +482,7 @@ void KvDeployment::AwaitBackgroundWork() {
         PendingWork(scenario_, *cluster_, *core_),
         [](const BackgroundWork& work) { return work.waiver.has_value(); });
   };
-  NoteWork();
+  NotePendingWork();
   for (int periods = 1;; ++periods) {
     const std::uint64_t work = WorkDone(*cluster_);
     const Backlog before = BacklogOf(*core_, *cluster_);
@@ -503,12 +505,12 @@ void KvDeployment::AwaitConvergence() {
     AwaitBackgroundWork();
     AwaitDetectors();
   } else if (!over()) {
-    result_.end = RunEnd::kStuck;
+    result_.end_reason = RunEnd::kStuck;
     FindWhyStuck();
   }
   if (over()) return;
-  NoteWork();
-  result_.liveness.unfinished = PendingWork(scenario_, *cluster_, *core_);
+  NotePendingWork();
+  result_.liveness.unfinished_work = PendingWork(scenario_, *cluster_, *core_);
   result_.liveness.locked_keys = LockedKeys(*cluster_, *core_);
 }
 
@@ -524,7 +526,7 @@ bool KvDeployment::LossBlocksMove() {
 }
 
 void KvDeployment::FindWhyStuck() {
-  std::optional<Waived>& waived = result_.stuck_waived;
+  std::optional<DetailedWaiver>& waived = result_.stuck_waiver;
   waived = core_->WhyNoRecovery();
   if (!waived && TermWasReused()) {
     waived = {Waiver::kSilentLoss,
@@ -540,7 +542,7 @@ void KvDeployment::FindWhyStuck() {
 }
 
 void KvDeployment::AwaitDetectors() {
-  DetectorAgreement agreement(scenario_, core_->Core());
+  DetectorAgreement agreement(scenario_, core_->CoreNodes());
   result_.detectors_checked = RunsDetector(scenario_);
   const auto agree = [&agreement] { return agreement.Reached(); };
   if (loop_.RunFor(agreement.timeout(), agree) || over()) return;
@@ -553,7 +555,7 @@ NodeId KvDeployment::ReferenceReplica(
     const std::vector<const SimNode*>& core) const {
   if (cluster_->sharded()) return kNoNode;  // it depends on the key
   const NodeId leader = cluster_->Leader();
-  const std::vector<NodeId>& lost = result_.lost;
+  const std::vector<NodeId>& lost = result_.lost_nodes;
   const bool is_lost = absl::c_linear_search(lost, leader);
   return is_lost && !core.empty() ? core.front()->id() : leader;
 }
@@ -562,7 +564,7 @@ NodeId KvDeployment::ReferenceReplica(
 
 void KvDeployment::RunFinalReadPhase() {
   asks_query() ? AskQuery() : RunFinalReads();
-  CollectCopies();
+  CollectCopyChecks();
 }
 
 void KvDeployment::AskQuery() {
@@ -570,14 +572,15 @@ void KvDeployment::AskQuery() {
   SimClient& client = cluster_->NewScriptClient();
   client.StartScript({}, 1, nullptr);
   client.SendRequest(
-      *options_.own.As<KvOptions>().query, ScriptOpId(kQueryIds, 0),
+      *options_.system_options.As<KvOptions>().query, ScriptOpId(kQueryIds, 0),
       [this](absl::StatusOr<query::QueryResult> answer, wire::ReadLevel) {
-        Kv(result_).answer = std::move(answer);
+        Kv(result_).query_result = std::move(answer);
       });
   const Nanos limit =
-      std::max(kFinalReadsLimit, options_.own.As<KvOptions>().query->within);
+      std::max(kFinalReadsLimit,
+               options_.system_options.As<KvOptions>().query->time_limit);
   loop_.RunUntil(
-      began + limit, [this] { return Kv(result_).answer.has_value(); },
+      began + limit, [this] { return Kv(result_).query_result.has_value(); },
       kBootPollInterval);
   Kv(result_).query_duration = world_.now() - began;
 }
@@ -587,12 +590,12 @@ void KvDeployment::RunFinalReads() {
     loop_.RunTo(world_.now() + ExpiryTimeOf(scenario_, world_.now()));
     if (over()) return;
   }
-  result_.refusing = core_->NodesHaltedOnCorruption();
-  const std::vector<const SimNode*> core = core_->Core();
+  result_.halted_by_corruption = core_->NodesHaltedOnCorruption();
+  const std::vector<const SimNode*> core = core_->CoreNodes();
   // The final reads are skipped only if the run is stuck and a node does not
   // serve or has failed permanently.
-  const bool serving = result_.end != RunEnd::kStuck ||
-                       (result_.lost.empty() && cluster_->AllServing());
+  const bool serving = result_.end_reason != RunEnd::kStuck ||
+                       (result_.lost_nodes.empty() && cluster_->AllServing());
   FinalReads final_reads(cluster_.get(), core_.get(), &result_.history);
   if (scenario_.workload.final_reads && serving) {
     final_reads.StartReads();
@@ -603,21 +606,23 @@ void KvDeployment::RunFinalReads() {
   if (!over()) ReadReplicas(&final_reads);
   if (over()) return;
   if (!oracles_.empty()) final_reads.Audit(oracles_.front().get());
-  final_reads.Write(result_.liveness.clients_stopped, result_.converged_after,
-                    scenario_.expect.converges, ReferenceReplica(core));
+  final_reads.RecordFinalState(
+      result_.liveness.clients_stopped_at, result_.converged_after,
+      scenario_.expect.converges, ReferenceReplica(core));
   const bool log = cluster_->capabilities().has_log;
   // Leaderless stores may agree even in a stuck run, in which some nodes wait
   // forever for the rebuild of their data.
   const bool agree = result_.converged_after ||
-                     (!log && result_.stuck_waived && cluster_->Converged());
-  if (agree && !oracles_.empty()) CountLost(core);
+                     (!log && result_.stuck_waiver && cluster_->Converged());
+  if (agree && !oracles_.empty()) CountLostWrites(core);
   if (!agree && log && !cluster_->sharded()) CountLostBeyondAllLogs();
   if (result_.converged_after) {
-    result_.txn_versions = final_reads.TxnVersions(&Kv(result_).txn_expired);
+    result_.txn_versions =
+        final_reads.TxnVersions(&Kv(result_).expired_txn_keys);
   }
   // In a stuck run, replicas with different data do not prove a loss. With a
   // log, StateOracle has already compared them entry by entry.
-  if ((log || result_.stuck_waived) && result_.end == RunEnd::kStuck) {
+  if ((log || result_.stuck_waiver) && result_.end_reason == RunEnd::kStuck) {
     result_.history.final_state().at_rest = false;
   }
 }
@@ -625,7 +630,7 @@ void KvDeployment::RunFinalReads() {
 void KvDeployment::ProbeRequests() {
   if (asks_query()) return;
   // A cluster that is still busy with the load cannot show that it is alive.
-  if (result_.still_busy && !result_.stuck_waived) return;
+  if (result_.still_making_progress && !result_.stuck_waiver) return;
   prober_.ProbeAll(ProbeContext(), &result_.liveness);
 }
 
@@ -640,7 +645,8 @@ void KvDeployment::RunFinalChecks() {
   leaks_->Finish(&loop_);
   CheckPurge();
   if (!scenario_.workload.final_reads || over() || !result_.converged_after ||
-      !result_.liveness.probed || !result_.liveness.unserved.empty()) {
+      !result_.liveness.all_requests_probed ||
+      !result_.liveness.unserved_requests.empty()) {
     return;
   }
   checks_done_ = true;
@@ -652,9 +658,10 @@ void KvDeployment::RunFinalChecks() {
 void KvDeployment::CheckPurge() {
   const bool purges =
       scenario_.workload.ttl > 0 ||
-      (cluster_->purges() != nullptr && scenario_.workload.mix.del > 0);
+      (cluster_->purge_ledger() != nullptr && scenario_.workload.mix.del > 0);
   if (asks_query() || !purges || !result_.converged_after ||
-      result_.end != RunEnd::kCompleted || !cluster_->capabilities().has_log) {
+      result_.end_reason != RunEnd::kCompleted ||
+      !cluster_->capabilities().has_log) {
     return;
   }
   FinalReads final_reads(cluster_.get(), core_.get(), &result_.history);
@@ -675,16 +682,16 @@ void KvDeployment::CheckPurge() {
 void KvDeployment::ReadReplicas(FinalReads* final_reads) {
   const Nanos deadline =
       world_.now() + std::max(kFinalReadsLimit, RepairTimeOf(scenario_));
-  const bool at_rest = result_.end != RunEnd::kStuck;
+  const bool at_rest = result_.end_reason != RunEnd::kStuck;
   const bool has_log = cluster_->capabilities().has_log;
   std::uint64_t before = 0;
   const auto moved = [&] {
-    return has_log ? core_->Progress() != before : !core_->CoreAgrees();
+    return has_log ? core_->AppliedProgress() != before : !core_->CoreAgrees();
   };
   do {
     if (at_rest)
       loop_.RunUntil(deadline, [this] { return core_->CoreAgrees(); });
-    before = core_->Progress();
+    before = core_->AppliedProgress();
     final_reads->StartDumps();
     const bool read =
         loop_.RunUntil(world_.now() + kFinalReadsLimit,
@@ -693,28 +700,30 @@ void KvDeployment::ReadReplicas(FinalReads* final_reads) {
   } while (at_rest && moved() && !over() && world_.now() < deadline);
 }
 
-void KvDeployment::CountLost(const std::vector<const SimNode*>& core) {
+void KvDeployment::CountLostWrites(const std::vector<const SimNode*>& core) {
   absl::flat_hash_map<OpId, bool> kept;
   if (cluster_->capabilities().has_log) {
-    kept = KeptByLogs(core);
+    kept = WriteSurvivalInLogs(core);
   } else {
     std::set<NodeId> nodes;
     for (const SimNode* node : core) nodes.insert(node->id());
-    for (const OpId op : cluster_->stores()->LostWrites(nodes)) {
+    for (const OpId op : cluster_->store_mirror()->LostWrites(nodes)) {
       kept[op] = false;
     }
     absl::flat_hash_map<OpId, const reports::Operation*> writes;
     for (const reports::Operation& op : result_.history.ops()) {
       if (op.WriteAcknowledged()) writes[OpId(op.op_id)] = &op;
     }
-    for (const auto& [loser, winner] : cluster_->stores()->superseded()) {
+    for (const auto& [loser, winner] :
+         cluster_->store_mirror()->superseded_writes()) {
       if (writes.contains(loser) && writes.contains(winner) &&
           writes[winner]->return_seq < writes[loser]->call_seq) {
         kept[loser] = false;
       }
     }
   }
-  std::vector<reports::OpIndex>& lost = Kv(result_).lost_by_logs.emplace();
+  std::vector<reports::OpIndex>& lost =
+      Kv(result_).writes_lost_from_replicas.emplace();
   const reports::History& history = result_.history;
   for (reports::OpIndex i = 0; i < history.size(); ++i) {
     const reports::Operation& op = history.op(i);
@@ -729,38 +738,38 @@ void KvDeployment::CountLost(const std::vector<const SimNode*>& core) {
 void KvDeployment::CountLostBeyondAllLogs() {
   LogIndex end;
   for (const auto& node : cluster_->nodes()) {
-    const replica::Replica* const replica = node->Find(kFirstDataGroup);
+    const replica::Replica* const replica = node->FindReplica(kFirstDataGroup);
     // The disk of a replica that does not run may hold anything.
     if (replica == nullptr || replica->status() == nullptr) return;
     end = std::max(
-        {end, replica->status()->last.index, replica->applied().index});
+        {end, replica->status()->last_log.index, replica->applied().index});
   }
   std::vector<reports::OpIndex> lost;
   const reports::History& history = result_.history;
   for (reports::OpIndex i = 0; i < history.size(); ++i) {
     const reports::Operation& op = history.op(i);
-    if (op.WriteAcknowledged() && op.place.entry() > end.value())
+    if (op.WriteAcknowledged() && op.log_position.entry() > end.value())
       lost.push_back(i);
   }
-  if (!lost.empty()) Kv(result_).lost_by_logs = std::move(lost);
+  if (!lost.empty()) Kv(result_).writes_lost_from_replicas = std::move(lost);
 }
 
 // For each answered write whose log entry is known: whether a replica has it. A
 // write that was sent to several groups is kept if one of them has it.
-absl::flat_hash_map<OpId, bool> KvDeployment::KeptByLogs(
+absl::flat_hash_map<OpId, bool> KvDeployment::WriteSurvivalInLogs(
     const std::vector<const SimNode*>& core) {
   absl::flat_hash_map<OpId, bool> kept;
   for (const auto& oracles : oracles_) {
     LineageOracle::Survivors survivors;
     for (const SimNode* node : core) {
-      const replica::Replica* replica = node->Find(oracles->group());
+      const replica::Replica* replica = node->FindReplica(oracles->group());
       if (replica == nullptr || !node->Serves(oracles->group())) continue;
       if (!core_->IsMember(node->id(), oracles->group())) continue;
       if (node->id() == cluster_->Witness()) continue;
       survivors.emplace_back(node->id(), replica->Inspect().applied.index);
     }
     if (!cluster_->sharded()) Kv(result_).forks = oracles->ForksFrom(survivors);
-    for (const auto& [op, has] : oracles->lineage().Kept(survivors)) {
+    for (const auto& [op, has] : oracles->lineage().SurvivalByOp(survivors)) {
       kept[op] |= has;
     }
   }
@@ -770,19 +779,21 @@ absl::flat_hash_map<OpId, bool> KvDeployment::KeptByLogs(
 void KvDeployment::CollectMetrics() {
   RunMetrics& metrics = result_.metrics;
   // The run is over, so operations without a response have an unknown outcome.
-  metrics.operations.unknown += cluster_->recorder().open();
-  if (restarts_) metrics.catch_up_time = restarts_->longest();
+  metrics.operations.unknown += cluster_->recorder().open_call_count();
+  if (restarts_) metrics.catch_up_time = restarts_->longest_catch_up();
   for (const auto& oracles : oracles_) {
-    Kv(result_).promises_checked += oracles->promises().checked();
-    Kv(result_).shadows_checked += oracles->promises().shadows_checked();
-    Kv(result_).entries_checked += oracles->states().checked();
+    Kv(result_).promises_checked += oracles->promise_oracle().check_count();
+    Kv(result_).shadow_recoveries +=
+        oracles->promise_oracle().shadow_recoveries();
+    Kv(result_).entries_checked += oracles->state_oracle().check_count();
   }
   for (const auto& node : cluster_->nodes()) {
     if (node->up()) {
       for (const auto& replica : node->replicas()) {
         // A replica that does not serve may have no open storage engine.
         if (replica->Inspect().state == replica::ReplicaState::kServing) {
-          Kv(result_).stalled[node->id()] += replica->engine_stats().stalled;
+          Kv(result_).write_stall_time[node->id()] +=
+              replica->engine_stats().stall_time;
         }
       }
     }
@@ -790,10 +801,10 @@ void KvDeployment::CollectMetrics() {
 }
 
 // Comes before the patient client's writes, which the history lacks.
-void KvDeployment::CollectCopies() {
+void KvDeployment::CollectCopyChecks() {
   if (oracles_.empty() || std::exchange(copies_collected_, true)) return;
   oracles_.front()->CheckShards();
-  Kv(result_).copies = oracles_.front()->CheckCopies(result_.history);
+  Kv(result_).copy_coverage = oracles_.front()->CheckCopies(result_.history);
   Kv(result_).conflicts = oracles_.front()->CountConflicts(result_.history);
   if (const auto& conflicts = Kv(result_).conflicts) {
     result_.metrics.lost_to_conflicts = conflicts->all_lost();
@@ -802,41 +813,42 @@ void KvDeployment::CollectCopies() {
 
 void KvDeployment::CollectOracles() {
   Kv(result_).term_reused = TermWasReused();
-  if (Kv(result_).term_reused && !result_.stuck_waived) {
-    for (BackgroundWork& work : result_.liveness.unfinished) {
+  if (Kv(result_).term_reused && !result_.stuck_waiver) {
+    for (BackgroundWork& work : result_.liveness.unfinished_work) {
       if (!work.waiver) work.waiver = Waiver::kSilentLoss;
     }
   }
   for (const auto& oracles : oracles_) {
-    std::vector<Finding> found = oracles->findings().findings();
+    std::vector<OracleViolation> found = oracles->findings().findings();
     // No oracle can judge what follows an epoch that was granted twice.
-    const auto regrant = oracles->configs().before_regrant();
+    const auto regrant = oracles->config_oracle().findings_before_regrant();
     found.resize(regrant.value_or(found.size()));
-    for (Finding& finding : found) finding.group = oracles->group();
+    for (OracleViolation& finding : found) finding.group = oracles->group();
     result_.findings.insert(result_.findings.end(), found.begin(), found.end());
     const std::vector<NodeId> losers = oracles->NodesWithSilentLoss();
     Kv(result_).nodes_with_silent_loss.insert(
         Kv(result_).nodes_with_silent_loss.end(), losers.begin(), losers.end());
     for (std::size_t i = 0; i < kRuleCount; ++i) {
-      const OracleUse& use = oracles->findings().uses()[i];
-      OracleUse& all = result_.oracle_uses[i];
+      const RuleCheckStatus& use = oracles->findings().rule_usage()[i];
+      RuleCheckStatus& all = result_.oracle_uses[i];
       all.checked |= use.checked;
-      if (!all.off) all.off = use.off;
-      if (regrant && use.checked) all.off = Waiver::kSilentLoss;
+      if (!all.waiver) all.waiver = use.waiver;
+      if (regrant && use.checked) all.waiver = Waiver::kSilentLoss;
     }
   }
 }
 
 absl::Status KvDeployment::Report() {
-  CollectCopies();
+  CollectCopyChecks();
   CollectMetrics();
   CollectOracles();
-  Kv(result_).schedule = cluster_->source().schedule();
+  Kv(result_).schedule = cluster_->op_source().schedule();
   Kv(result_).expiry_reads = cluster_->recorder().expiry_reads();
   result_.curves = curves_->Curves();
   result_.halts = cluster_->halts();
-  result_.shards = ShardMapsOf(cluster_->Tables());
-  if (cluster_->sharded()) result_.members = cluster_->MembersOverTime();
+  result_.shard_map_history = ShardMapsOf(cluster_->ShardTableHistory());
+  if (cluster_->sharded())
+    result_.membership_history = cluster_->MembersOverTime();
   cluster_->set_driver(nullptr);
   return absl::OkStatus();
 }
@@ -850,7 +862,7 @@ void KvDeployment::ShutDown() {
   for (const auto& node : cluster_->config_members()) {
     if (node->up()) node->Kill(CrashType::kProcess, {});
   }
-  result_.defects = cluster_->Defects();
+  result_.calls_from_down_nodes = cluster_->Defects();
 }
 
 void KvDeployment::AdaptControlRun(Nanos time, Scenario* control,
@@ -860,13 +872,13 @@ void KvDeployment::AdaptControlRun(Nanos time, Scenario* control,
   Kv(control->cluster).upgrade = false;
   // A move is no fault that ends: it may leave one group with too much load.
   std::vector<shard::Row> rows;
-  for (const TimestampedTable& one : cluster_->Tables()) {
+  for (const TimestampedTable& one : cluster_->ShardTableHistory()) {
     if (rows.empty() || one.since <= time) rows = one.table.rows();
   }
   if (rows.empty()) return;
-  for (shard::Row& row : rows) row.since = {};
-  options->own.As<KvOptions>().shards =
-      *shard::Table::FromRows(std::move(rows), cluster_->table().placement());
+  for (shard::Row& row : rows) row.since_epoch = {};
+  options->system_options.As<KvOptions>().shards = *shard::Table::FromRows(
+      std::move(rows), cluster_->shard_table().placement());
 }
 
 }  // namespace

@@ -24,7 +24,7 @@
 
 namespace wringer::sim {
 
-// In RunOptions::own.
+// In RunOptions::system_options.
 struct KvOptions {
   // A query to send after the cluster has settled, instead of the final reads.
   std::optional<wringer::query::Query> query;

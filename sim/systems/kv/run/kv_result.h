@@ -26,38 +26,40 @@ struct KvResult {
   // Acknowledged writes that no replica has at the end: no replica has their
   // log entry or, in leaderless models, their version or a newer one. Unset if
   // the losses are unknown, because the run did not settle or had no oracles.
-  std::optional<std::vector<reports::OpIndex>> lost_by_logs;
+  std::optional<std::vector<reports::OpIndex>> writes_lost_from_replicas;
   // Unset if unknown: for example, if the run did not settle, or the cluster
   // has shards or no log.
   std::optional<LogForks> forks;
   // The keys of transactions whose last version has expired.
-  std::set<reports::KeyId> txn_expired;
+  std::set<reports::KeyId> expired_txn_keys;
   std::vector<ExpiryRead> expiry_reads;
   // Only in runs with times to live or with cluster.keep_tombstones.
   PurgeResult purge;
   // Unset unless the cluster became idle and served.
   std::optional<std::vector<Leak>> leaks;
   // Set only for leaderless models.
-  std::optional<CopyCoverage> copies;
+  std::optional<CopyCoverage> copy_coverage;
   // Statistics of write conflicts, if several leaders accept writes.
   std::optional<WriteConflicts> conflicts;
 
   // How long writes waited for background work of the storage engine, since the
   // last boot of each node.
-  std::map<NodeId, Nanos> stalled;
+  std::map<NodeId, Nanos> write_stall_time;
   std::uint64_t promises_checked = 0;
-  std::uint64_t shadows_checked = 0;  // recoveries on a copy of a disk
+  std::uint64_t shadow_recoveries = 0;  // recoveries on a copy of a disk
   std::uint64_t entries_checked = 0;
 
   // The result of the query, and how long it took. Unset if there was none.
-  std::optional<absl::StatusOr<query::QueryResult>> answer;
+  std::optional<absl::StatusOr<query::QueryResult>> query_result;
   Nanos query_duration = 0;
 };
 
 inline const KvResult& Kv(const RunResult& result) {
-  return result.own.As<KvResult>();
+  return result.system_results.As<KvResult>();
 }
-inline KvResult& Kv(RunResult& result) { return result.own.As<KvResult>(); }
+inline KvResult& Kv(RunResult& result) {
+  return result.system_results.As<KvResult>();
+}
 
 }  // namespace wringer::sim
 

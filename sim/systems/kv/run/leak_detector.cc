@@ -22,10 +22,10 @@ constexpr Nanos kCleanupTimeout =
     replica::SnapshotReceiver::kAbandonedAfter + 10 * kSecond;
 // Beside its readers, a replica has about ten fibers: for its log and journal,
 // the applier, snapshots, maintenance and the scrub. A node has fewer.
-constexpr std::uint64_t kFibersEach = 16;
+constexpr std::uint64_t kMaxFibersPerReplica = 16;
 // A model may have replication::kMaxTimers. The other parts of a replica have
 // one or two each, and each fiber may sleep.
-constexpr std::uint64_t kTimersEach = 64;
+constexpr std::uint64_t kMaxTimersPerReplica = 64;
 
 // The size of the log and of the engine's journal.
 std::uint64_t LogBytes(const replica::ReplicaOptions& options,
@@ -62,13 +62,16 @@ std::uint64_t MaxLogBytes(const Scenario& scenario,
   bytes += options.keep_log +
            replica.log().BytesAfter(LogIndex(last - std::min(last, kept)));
   // Until its next checkpoint, a leader keeps what a follower has needed.
-  const bool ships = replica.leads() && options.replication.members.size() > 1;
+  const bool ships =
+      replica.is_leader() && options.replication.members.size() > 1;
   return bytes +
-         (ships ? free_bytes / replica::Maintenance::kFreePerKeptByte : 0);
+         (ships ? free_bytes / replica::Maintenance::kRetainedLogSpaceDivisor
+                : 0);
 }
 
 // Without those in subdirectories.
-std::uint64_t FilesIn(const std::string& directory, const DurableImage& disk) {
+std::uint64_t CountFilesIn(const std::string& directory,
+                           const DurableImage& disk) {
   const std::string prefix = directory + "/";
   return std::uint64_t(absl::c_count_if(disk.files(), [&](const auto& file) {
     Slice name = file.first;
@@ -77,9 +80,9 @@ std::uint64_t FilesIn(const std::string& directory, const DurableImage& disk) {
 }
 
 // Adds the amounts of one replica, whether or not they exceed their limits.
-void AddAmounts(const Scenario& scenario, const replica::Replica& replica,
-                SimNode& node, const DurableImage& disk, Leak of,
-                bool requests_may_be_open, std::vector<Leak>* all) {
+void AddResourceUsage(const Scenario& scenario, const replica::Replica& replica,
+                      SimNode& node, const DurableImage& disk, Leak of,
+                      bool requests_may_be_open, std::vector<Leak>* all) {
   const auto add = [&](Leak::Kind kind, std::uint64_t amount,
                        std::uint64_t limit) {
     all->push_back({of.node, of.group, kind, amount, limit});
@@ -98,7 +101,7 @@ void AddAmounts(const Scenario& scenario, const replica::Replica& replica,
   // more may be left from a failed attempt to replace a file.
   const std::uint64_t files = replica.engine_stats().files;
   if (files > 0 && held.read_views == 0 && !replica.engine()->HasWork()) {
-    add(kFiles, FilesIn(options.engine.directory, disk), files + 1);
+    add(kFiles, CountFilesIn(options.engine.directory, disk), files + 1);
   }
 }
 
@@ -109,72 +112,76 @@ bool LeakDetector::LacksReplica(const replica::Replica& leader) const {
   std::uint32_t copies = 0;
   for (const auto& node : cluster_.nodes()) {
     const NodeId id = node->id();
-    if (!core_.IsHealed(id, group)) return true;
-    const bool member = node->Serves(group) && core_.IsMember(id, group);
+    if (!recoverability_.IsHealed(id, group)) return true;
+    const bool member =
+        node->Serves(group) && recoverability_.IsMember(id, group);
     if (!member && absl::c_linear_search(leader.status()->voters, id)) {
       return true;
     }
     if (member && id != cluster_.Witness()) ++copies;
   }
-  return copies < DesignOf(scenario_).CopiesOfAKey(scenario_);
+  return copies < DesignOf(scenario_).ReplicationFactor(scenario_);
 }
 
-std::vector<Leak> LeakDetector::Excess() {
+std::vector<Leak> LeakDetector::ResourcesOverLimit() {
   std::vector<Leak> all;
   for (const auto& node : cluster_.nodes()) {
-    if (!node->up() || core_.IsWaived(*node)) continue;
+    if (!node->up() || recoverability_.IsWaived(*node)) continue;
     const NodeId id = node->id();
     const DurableImage disk = node->disk().VisibleImage();
-    std::uint64_t fibers = kFibersEach;
+    std::uint64_t fibers = kMaxFibersPerReplica;
     for (const auto& replica : node->replicas()) {
       const GroupId group = replica->group();
       const replica::ReplicaLimits& limits = replica->options().limits;
-      fibers += kFibersEach + limits.read_fibers + limits.query_fibers;
-      if (!node->Serves(group) || !core_.IsMember(id, group)) continue;
+      fibers += kMaxFibersPerReplica + limits.read_fibers + limits.query_fibers;
+      if (!node->Serves(group) || !recoverability_.IsMember(id, group))
+        continue;
       // Idle clients still poll the directory, so some request may always be
       // open. Requests leak only if the oldest one stays the same.
       const std::uint64_t oldest = replica->resource_usage().oldest_request;
       const bool moves_on =
-          first_oldest_.try_emplace({id, group}, oldest).first->second !=
-          oldest;
-      AddAmounts(scenario_, *replica, *node, disk,
-                 {.node = id, .group = cluster_.sharded() ? group.value() : 0},
-                 moves_on || (replica->leads() && LacksReplica(*replica)),
-                 &all);
+          initial_oldest_request_.try_emplace({id, group}, oldest)
+              .first->second != oldest;
+      AddResourceUsage(
+          scenario_, *replica, *node, disk,
+          {.node = id, .group = cluster_.sharded() ? group.value() : 0},
+          moves_on || (replica->is_leader() && LacksReplica(*replica)), &all);
     }
     all.push_back({id, 0, kFibers, node->runtime().fibers().size(), fibers});
     all.push_back({id, 0, kTimers, node->runtime().pending_events(),
-                   kTimersEach * (node->replicas().size() + 1)});
+                   kMaxTimersPerReplica * (node->replicas().size() + 1)});
   }
   std::erase_if(all, [](const Leak& one) { return one.amount <= one.limit; });
   return all;
 }
 
 void LeakDetector::Measure() {
-  std::vector<Leak> excess = Excess();
-  if (!suspects_) first_poll_ = cluster_.now();
+  std::vector<Leak> excess = ResourcesOverLimit();
+  if (!suspected_leaks_) first_poll_ = cluster_.now();
   std::erase_if(excess, [this](const Leak& now) {
-    return suspects_ && absl::c_none_of(*suspects_, [&now](const Leak& old) {
+    return suspected_leaks_ &&
+           absl::c_none_of(*suspected_leaks_, [&now](const Leak& old) {
              return std::tie(old.node, old.group, old.kind) ==
                     std::tie(now.node, now.group, now.kind);
            });
   });
-  suspects_ = std::move(excess);
+  suspected_leaks_ = std::move(excess);
   // A look copies the directory of each disk, so looks become rarer.
   next_poll_ = cluster_.now() + (cluster_.now() - first_poll_) / 8;
 }
 
 void LeakDetector::Poll() {
   if (!result_.converged_after || cluster_.now() < next_poll_) return;
-  if (!suspects_ || !suspects_->empty()) Measure();
+  if (!suspected_leaks_ || !suspected_leaks_->empty()) Measure();
 }
 
 void LeakDetector::Finish(RunLoop* loop) {
-  if (!result_.converged_after || !result_.liveness.unserved.empty()) return;
-  if (!suspects_ || !suspects_->empty()) Measure();
-  const auto none = [this] { return suspects_->empty(); };
+  if (!result_.converged_after || !result_.liveness.unserved_requests.empty())
+    return;
+  if (!suspected_leaks_ || !suspected_leaks_->empty()) Measure();
+  const auto none = [this] { return suspected_leaks_->empty(); };
   if (!none() && !loop->RunFor(kCleanupTimeout, none)) Measure();
-  if (!loop->over()) Kv(result_).leaks = suspects_;
+  if (!loop->has_ended_early()) Kv(result_).leaks = suspected_leaks_;
 }
 
 }  // namespace wringer::sim

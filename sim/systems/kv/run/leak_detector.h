@@ -29,7 +29,7 @@ class LeakDetector {
                const Recoverability* core, RunResult* result)
       : scenario_(*scenario),
         cluster_(*cluster),
-        core_(*core),
+        recoverability_(*core),
         result_(*result) {}
 
   // Call it whenever the run loop polls.
@@ -41,17 +41,18 @@ class LeakDetector {
  private:
   void Measure();
   // The amounts that exceed their limits now.
-  std::vector<Leak> Excess();
+  std::vector<Leak> ResourcesOverLimit();
   // True if the group lacks a replica that a request may wait for.
   bool LacksReplica(const replica::Replica& leader) const;
 
   const Scenario& scenario_;
   Cluster& cluster_;
-  const Recoverability& core_;
+  const Recoverability& recoverability_;
   RunResult& result_;
-  std::optional<std::vector<Leak>> suspects_;  // unset before the first poll
-  // Holdings::oldest_request of each replica at the first poll.
-  std::map<std::pair<NodeId, GroupId>, std::uint64_t> first_oldest_;
+  // Unset before the first poll.
+  std::optional<std::vector<Leak>> suspected_leaks_;
+  // ResourceUsage::oldest_request of each replica at the first poll.
+  std::map<std::pair<NodeId, GroupId>, std::uint64_t> initial_oldest_request_;
   Nanos first_poll_ = 0;
   Nanos next_poll_ = 0;
 };

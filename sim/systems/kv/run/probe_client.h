@@ -36,9 +36,9 @@ class ProbeClient {
 
   struct ProbeContext {
     Cluster* cluster;
-    const Recoverability* core;
+    const Recoverability* recoverability;
     CallsView calls;
-    std::vector<std::uint64_t> unread;  // the keys whose final read failed
+    std::vector<std::uint64_t> unread_keys;  // the keys whose final read failed
     // Nodes may disagree about terms or owners, because a disk lost data
     // unnoticed.
     bool silent_loss;

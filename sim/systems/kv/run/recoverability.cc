@@ -16,13 +16,13 @@ Recoverability::Recoverability(const Scenario* scenario, const Cluster* cluster)
 }
 
 void Recoverability::NoteFaults(const Ledger& ledger) {
-  corrupt_.clear();
+  corrupt_nodes_.clear();
   for (const LedgerEntry& entry : ledger.entries()) {
-    const bool will =
-        InfoOf(entry.fault.kind).at_end && entry.fired && entry.ended_at < 0;
+    const bool will = InfoOf(entry.fault.kind).takes_effect_at_end &&
+                      entry.fired && entry.ended_at < 0;
     if (!will && entry.verdict() != FaultVerdict::kEffective) continue;
     for (const NodeId node : entry.nodes) {
-      if (MayDestroyData(entry.fault, node)) corrupt_.insert(node);
+      if (MayDestroyData(entry.fault, node)) corrupt_nodes_.insert(node);
     }
   }
 }
@@ -31,28 +31,28 @@ bool Recoverability::MayDestroyData(const FaultSpec& fault, NodeId node) const {
   if (CorruptsDisk(fault.kind)) return true;
   // A power loss destroys acknowledged data only on a node that does not sync.
   // Config nodes always sync.
-  return InfoOf(fault.kind).breaks == FaultClass::kPowerLoss &&
+  return InfoOf(fault.kind).fault_class == FaultClass::kPowerLoss &&
          !IsConfigNode(node) &&
          (!SyncsBeforeAck(Kv(*scenario_).wal) ||
           !SyncsItsStore(Kv(*scenario_).storage));
 }
 
 bool Recoverability::HaltedOnCorruption(NodeId id, GroupId group) const {
-  if (!corrupt_.contains(id)) return false;
+  if (!corrupt_nodes_.contains(id)) return false;
   const SimNode& node = *cluster_->FindProcess(id);
   return IsConfigNode(id) ? node.halted() : node.Halted(group);
 }
 
 bool Recoverability::Group::IsLost(NodeId id) const {
   const SimNode* node = cluster().FindProcess(id);
-  return node == nullptr || owner_.lost_.contains(id) ||
+  return node == nullptr || owner_.lost_nodes_.contains(id) ||
          HaltedOnCorruption(id) ||
          !DesignOf(*owner_.scenario_).IsMember(id, *this);
 }
 
 const char* Recoverability::Group::DescribeLoss() const {
-  return owner_.lost_.empty() ? " lost stored data"
-                              : " failed permanently or lost stored data";
+  return owner_.lost_nodes_.empty() ? " lost stored data"
+                                    : " failed permanently or lost stored data";
 }
 
 bool Recoverability::IsWaived(const SimNode& node) const {
@@ -65,7 +65,7 @@ bool Recoverability::IsWaived(const SimNode& node) const {
 std::vector<NodeId> Recoverability::NodesHaltedOnCorruption() const {
   std::vector<NodeId> nodes;
   for (const NodeId node : cluster_->Replicas()) {
-    if (lost_.contains(node)) continue;
+    if (lost_nodes_.contains(node)) continue;
     const bool refuses = absl::c_any_of(groups_, [&](const auto& group) {
       const std::vector<NodeId>& members = group->Replicas();
       return absl::c_linear_search(members, node) &&
@@ -82,7 +82,7 @@ bool Recoverability::IsMember(NodeId node, GroupId id) const {
   return !(*group)->IsLost(node);
 }
 
-std::vector<const SimNode*> Recoverability::Core() const {
+std::vector<const SimNode*> Recoverability::CoreNodes() const {
   std::vector<const SimNode*> core;
   for (const auto& node : cluster_->nodes()) {
     if (!IsWaived(*node)) core.push_back(node.get());
@@ -102,9 +102,9 @@ bool Recoverability::HasLeader() const {
 }
 
 bool Recoverability::CoreAgrees() const {
-  if (cluster_->stores() != nullptr) {
+  if (cluster_->store_mirror() != nullptr) {
     const Group& group = *groups_.front();
-    return (cluster_->Converged() || StoresAgree(Core())) &&
+    return (cluster_->Converged() || StoresAgree(CoreNodes())) &&
            !DesignOf(*scenario_).WhyNoService(*scenario_, group);
   }
   if (cluster_->Converged()) return true;
@@ -114,10 +114,10 @@ bool Recoverability::CoreAgrees() const {
 
 bool Recoverability::GroupAgrees(const Group& group) const {
   std::vector<const SimNode*> members;
-  for (const NodeId node : Remaining(group.Replicas(), group)) {
+  for (const NodeId node : RemainingNodes(group.Replicas(), group)) {
     members.push_back(cluster_->FindNode(node));
   }
-  return !members.empty() && cluster_->Agree(members, group.group()) &&
+  return !members.empty() && cluster_->ReplicasAgree(members, group.group()) &&
          !DesignOf(*scenario_).WhyNoService(*scenario_, group);
 }
 
@@ -126,18 +126,18 @@ bool Recoverability::GroupAgrees(const Group& group) const {
 // test then applies: Cluster::Converged() needs all owners to agree.
 bool Recoverability::StoresAgree(
     const std::vector<const SimNode*>& core) const {
-  if (lost_.empty() || core.empty()) return false;
+  if (lost_nodes_.empty() || core.empty()) return false;
   std::set<NodeId> members;
   for (const SimNode* node : core) {
     if (!node->serving()) return false;
     members.insert(node->id());
   }
-  return cluster_->stores()->AgreeAmong(members);
+  return cluster_->store_mirror()->OwnersAgreeAmong(members);
 }
 
-std::uint64_t Recoverability::Progress() const {
+std::uint64_t Recoverability::AppliedProgress() const {
   std::uint64_t executed = 0;
-  for (const SimNode* node : Core()) {
+  for (const SimNode* node : CoreNodes()) {
     if (!node->up()) continue;
     for (const auto& replica : node->replicas()) {
       if (!node->Serves(replica->group())) continue;
@@ -149,7 +149,7 @@ std::uint64_t Recoverability::Progress() const {
 
 std::uint64_t Recoverability::LogProgress() const {
   std::uint64_t entries = 0;
-  for (const SimNode* node : Core()) {
+  for (const SimNode* node : CoreNodes()) {
     if (!node->serving()) continue;
     for (const auto& replica : node->replicas()) {
       entries += replica->Inspect().log_last.index.value();
@@ -160,7 +160,7 @@ std::uint64_t Recoverability::LogProgress() const {
 
 std::uint64_t Recoverability::SnapshotProgress() const {
   std::uint64_t bytes = 0;
-  for (const SimNode* node : Core()) {
+  for (const SimNode* node : CoreNodes()) {
     if (!node->serving()) continue;
     for (const auto& replica : node->replicas()) {
       bytes += replica->Inspect().snapshot_progress;
@@ -169,7 +169,7 @@ std::uint64_t Recoverability::SnapshotProgress() const {
   return bytes;
 }
 
-std::optional<Waived> Recoverability::WhyNoRecovery() const {
+std::optional<DetailedWaiver> Recoverability::WhyNoRecovery() const {
   for (const auto& group : groups_) {
     auto why = DesignOf(*scenario_).WhyNoRecovery(*scenario_, *group);
     if (why) return why;
@@ -177,8 +177,8 @@ std::optional<Waived> Recoverability::WhyNoRecovery() const {
   return std::nullopt;
 }
 
-std::optional<Waived> Recoverability::WhyNoResponse(GroupId id,
-                                                    bool reads) const {
+std::optional<DetailedWaiver> Recoverability::WhyNoResponse(GroupId id,
+                                                            bool reads) const {
   const Group& group = **absl::c_find_if(
       groups_, [id](const auto& one) { return one->group() == id; });
   const Design& design = DesignOf(*scenario_);

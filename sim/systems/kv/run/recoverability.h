@@ -37,10 +37,12 @@ class Recoverability {
   // after further faults.
   void NoteFaults(const Ledger& ledger);
   // Records that the nodes in `lost` have failed permanently.
-  void SetPermanentlyFailed(std::set<NodeId> lost) { lost_ = std::move(lost); }
+  void SetPermanentlyFailed(std::set<NodeId> lost) {
+    lost_nodes_ = std::move(lost);
+  }
   // Nodes whose disks may have lost acknowledged data, or may lose it when an
   // active fault ends.
-  const std::set<NodeId>& corrupt() const { return corrupt_; }
+  const std::set<NodeId>& corrupt_nodes() const { return corrupt_nodes_; }
 
   // True if the node failed permanently, or halted because a fault damaged its
   // disk, or left all its groups.
@@ -48,7 +50,7 @@ class Recoverability {
   // Nodes that halted permanently because a fault damaged their disks.
   std::vector<NodeId> NodesHaltedOnCorruption() const;
   // The replicas that are not waived.
-  std::vector<const SimNode*> Core() const;
+  std::vector<const SimNode*> CoreNodes() const;
   // True if the node is in the core and has not left the group.
   bool IsMember(NodeId node, GroupId group) const;
   // True if the replicas of the core agree and can serve without the other
@@ -61,7 +63,7 @@ class Recoverability {
   bool CoreConverged() const { return CoreAgrees() && HasLeader(); }
   // Log entries that the core has executed, all nodes added up. Grows while the
   // core makes progress.
-  std::uint64_t Progress() const;
+  std::uint64_t AppliedProgress() const;
   // Log entries that the core holds, all nodes added up. A new primary may have
   // to send its whole log before any replica executes an entry.
   std::uint64_t LogProgress() const;
@@ -69,17 +71,17 @@ class Recoverability {
   // A transfer that restarts again and again does not keep raising this number.
   std::uint64_t SnapshotProgress() const;
   // Why the core need not recover; nullopt if it must.
-  std::optional<Waived> WhyNoRecovery() const;
+  std::optional<DetailedWaiver> WhyNoRecovery() const;
   // Why the core of `group` need not answer reads (if `reads`) or writes.
-  std::optional<Waived> WhyNoResponse(GroupId group, bool reads) const;
+  std::optional<DetailedWaiver> WhyNoResponse(GroupId group, bool reads) const;
   // True if a fault has corrupted the disk of a cluster of one node.
   bool OnlyCopyIsCorrupt() const {
-    return cluster_->nodes().size() == 1 && !corrupt_.empty();
+    return cluster_->nodes().size() == 1 && !corrupt_nodes_.empty();
   }
   // True if the node has neither failed permanently nor halted on a damaged
   // disk. It need not be a member of the group.
   bool IsHealed(NodeId node, GroupId group) const {
-    return !lost_.contains(node) && !HaltedOnCorruption(node, group);
+    return !lost_nodes_.contains(node) && !HaltedOnCorruption(node, group);
   }
 
  private:
@@ -87,7 +89,7 @@ class Recoverability {
   class Group final : public GroupState {
    public:
     Group(const Recoverability* owner, const client::GroupNodes* group)
-        : GroupState(owner->cluster_, group, &owner->corrupt_),
+        : GroupState(owner->cluster_, group, &owner->corrupt_nodes_),
           owner_(*owner) {}
 
     // True if the node has failed or has left the group.
@@ -111,8 +113,8 @@ class Recoverability {
   const Scenario* const scenario_;
   const Cluster* const cluster_;
   std::vector<std::unique_ptr<Group>> groups_;
-  std::set<NodeId> corrupt_;
-  std::set<NodeId> lost_;
+  std::set<NodeId> corrupt_nodes_;
+  std::set<NodeId> lost_nodes_;
 };
 
 }  // namespace wringer::sim

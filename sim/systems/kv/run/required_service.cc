@@ -14,7 +14,7 @@ namespace wringer::sim {
 
 std::optional<Waiver> DesignRequirement::CommonWaiver(
     const FaultState& faults) const {
-  if (core_->OnlyCopyIsCorrupt()) return Waiver::kDamagedDisk;
+  if (recoverability_->OnlyCopyIsCorrupt()) return Waiver::kDamagedDisk;
   if (silent_loss_) return Waiver::kSilentLoss;
   if (faults.now < faults.stable_since) return Waiver::kNeedsNodes;
   return std::nullopt;
@@ -29,11 +29,11 @@ ImpairedNodes DesignRequirement::ImpairedNodesOf(
     if (!cluster_->HostsReplica(id, group.group)) continue;
     servers.push_back(id);
     const SimNode& node = *cluster_->FindNode(id);
-    const replica::Replica* const replica = node.Find(group.group);
+    const replica::Replica* const replica = node.FindReplica(group.group);
     if (cluster_->Paused(id) || !node.Serves(group.group) ||
         replica->status()->lost_data) {
       down.insert(id);
-    } else if (replica->leads()) {
+    } else if (replica->is_leader()) {
       leader = id;
     }
   }
@@ -58,14 +58,15 @@ auto DesignRequirement::WaiversOf(const client::GroupNodes& group,
   for (const NodeId node : group.nodes) {
     if (!cluster_->HostsReplica(node, group.group)) absent.insert(node);
   }
-  const GroupStateWithLostNodes state(cluster_, &group, &core_->corrupt(),
-                                      &absent);
-  const bool slow_leader = absl::c_any_of(trouble.slow, [&](NodeId node) {
+  const GroupStateWithLostNodes state(
+      cluster_, &group, &recoverability_->corrupt_nodes(), &absent);
+  const bool slow_leader = absl::c_any_of(trouble.slow_nodes, [&](NodeId node) {
     const replication::Status* const status = state.StatusOf(node);
     return status != nullptr && status->role == replication::Role::kLeader;
   });
-  if (trouble.clients || slow_leader ||
-      (!trouble.gray.empty() && !design.WithstandsOneWayLinks(scenario_))) {
+  if (trouble.has_impaired_client || slow_leader ||
+      (!trouble.gray_nodes.empty() &&
+       !design.WithstandsOneWayLinks(scenario_))) {
     return {Waiver::kNeedsNodes, Waiver::kNeedsNodes, Waiver::kNeedsNodes};
   }
   const auto waiver =
@@ -83,7 +84,8 @@ bool DesignRequirement::LeadersArePartitioned() const {
   for (const client::GroupNodes& group : cluster_->all_groups()) {
     for (const NodeId id : group.nodes) {
       const SimNode& node = *cluster_->FindNode(id);
-      if (node.Serves(group.group) && node.Find(group.group)->leads()) {
+      if (node.Serves(group.group) &&
+          node.FindReplica(group.group)->is_leader()) {
         if (cluster_->Paused(id)) return true;
         leaders.insert(id);
       }
@@ -100,15 +102,16 @@ bool DesignRequirement::WaitsForUpgrade() const {
   const auto waived_upgrade = [](const BackgroundWork& work) {
     return work.rule == Rule::kUpgradeEnds && work.waiver;
   };
-  return absl::c_any_of(PendingWork(scenario_, *cluster_, *core_),
+  return absl::c_any_of(PendingWork(scenario_, *cluster_, *recoverability_),
                         waived_upgrade) ||
          !driver_->ActiveFaults().empty();
 }
 
-ServiceRequirement DesignRequirement::At(const FaultState& faults) {
+ServiceRequirement DesignRequirement::RequirementUnder(
+    const FaultState& faults) {
   if (faults.changed) {
-    const Ledger& ledger = driver_->Audit();
-    core_->NoteFaults(ledger);
+    const Ledger& ledger = driver_->UpdateLedger();
+    recoverability_->NoteFaults(ledger);
     for (const LedgerEntry& entry : ledger.entries()) {
       silent_loss_ |= entry.effect.silent_losses > 0;
     }
@@ -122,7 +125,7 @@ ServiceRequirement DesignRequirement::At(const FaultState& faults) {
   std::optional<Waiver> transactions = common;
   for (const client::GroupNodes& group : cluster_->all_groups()) {
     const ImpairedNodes trouble = ImpairedNodesOf(group);
-    stalls |= !trouble.gray.empty();
+    stalls |= !trouble.gray_nodes.empty();
     silent.insert(trouble.nodes.begin(), trouble.nodes.end());
     const GroupWaivers own = WaiversOf(group, trouble);
     groups[group.group] = {
@@ -131,7 +134,7 @@ ServiceRequirement DesignRequirement::At(const FaultState& faults) {
     if (own.transactions) transactions = own.transactions;
   }
   for (const ResolvedFault* fault : driver_->ActiveFaults()) {
-    stalls |= InfoOf(fault->pinned.kind).causes == NodeState::kMayHang;
+    stalls |= InfoOf(fault->pinned.kind).resulting_state == NodeState::kMayHang;
   }
   // A shard is frozen while it moves, and clients need the directory.
   const bool moves = cluster_->HasPendingShardChange() &&
@@ -154,22 +157,22 @@ ServiceRequirement DesignRequirement::At(const FaultState& faults) {
   std::optional<Waiver> spanning = locks && transactions ? transactions : any;
   if (!spanning) spanning = other;
   ServiceRequirement required{RecoveryTimeOf(scenario_, silent.size(), stalls)};
-  const auto waive = [&](std::uint32_t group, Request request,
+  const auto waive = [&](std::uint32_t group, RequestKind request,
                          std::optional<Waiver> waiver) {
     if (waiver) required.waivers.emplace(Stream{group, request}, *waiver);
   };
-  waive(0, Request::kScan, spanning);
+  waive(0, RequestKind::kScan, spanning);
   if (!spanning && WaitsForUpgrade()) spanning = Waiver::kOldNodes;
-  waive(0, Request::kTransaction, spanning);
+  waive(0, RequestKind::kTransaction, spanning);
   for (const client::GroupNodes& group : cluster_->groups()) {
     const std::uint32_t number = cluster_->sharded() ? group.group.value() : 0;
     const GroupWaivers& own = groups[group.group];
     // A client that merges by itself reads before it writes.
     const auto writes =
         scenario_.workload.mix.merge > 0 ? own.reads : own.writes;
-    waive(number, Request::kPut, writes ? writes : other);
-    waive(number, Request::kGet, own.reads ? own.reads : other);
-    waive(number, Request::kTransaction, spanning);
+    waive(number, RequestKind::kPut, writes ? writes : other);
+    waive(number, RequestKind::kGet, own.reads ? own.reads : other);
+    waive(number, RequestKind::kTransaction, spanning);
   }
   return required;
 }

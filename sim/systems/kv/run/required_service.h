@@ -22,10 +22,13 @@ class DesignRequirement {
   // All arguments must outlive this object.
   DesignRequirement(const Scenario* scenario, Cluster* cluster,
                     FaultDriver* driver, Recoverability* core)
-      : scenario_(*scenario), cluster_(cluster), driver_(driver), core_(core) {}
+      : scenario_(*scenario),
+        cluster_(cluster),
+        driver_(driver),
+        recoverability_(core) {}
 
   // See Deployment::RequiredService.
-  ServiceRequirement At(const FaultState& faults);
+  ServiceRequirement RequirementUnder(const FaultState& faults);
 
  private:
   struct GroupWaivers {
@@ -47,7 +50,7 @@ class DesignRequirement {
   const Scenario& scenario_;
   Cluster* const cluster_;
   FaultDriver* const driver_;
-  Recoverability* const core_;
+  Recoverability* const recoverability_;
   bool silent_loss_ = false;
 };
 

@@ -6,7 +6,7 @@ namespace wringer::sim {
 
 RestartTimer::RestartTimer(const Cluster* cluster) : cluster_(*cluster) {
   for (const auto& node : cluster_.nodes()) {
-    seen_[node->id()] = node->runtime().incarnation();
+    last_incarnations_[node->id()] = node->runtime().incarnation();
   }
 }
 
@@ -16,27 +16,27 @@ void RestartTimer::NoteRestart(const SimNode& node) {
     LogIndex goal;
     for (const auto& other : cluster_.nodes()) {
       if (!other->Serves(group.group)) continue;
-      goal = std::max(goal, other->Find(group.group)->applied().index);
+      goal = std::max(goal, other->FindReplica(group.group)->applied().index);
     }
-    goals_[{node.id(), group.group}] = goal;
+    catch_up_targets_[{node.id(), group.group}] = goal;
   }
 }
 
 void RestartTimer::Poll() {
   for (const auto& node : cluster_.nodes()) {
     const Incarnation current = node->runtime().incarnation();
-    if (std::exchange(seen_[node->id()], current) != current)
+    if (std::exchange(last_incarnations_[node->id()], current) != current)
       NoteRestart(*node);
   }
-  std::erase_if(goals_, [this](const auto& entry) {
+  std::erase_if(catch_up_targets_, [this](const auto& entry) {
     const auto [id, group] = entry.first;
     const SimNode& node = *cluster_.FindNode(id);
     if (!node.Serves(group) ||
-        node.Find(group)->applied().index < entry.second) {
+        node.FindReplica(group)->applied().index < entry.second) {
       return false;
     }
-    longest_ =
-        std::max(longest_.value_or(0), cluster_.now() - node.booted_at());
+    longest_catch_up_ = std::max(longest_catch_up_.value_or(0),
+                                 cluster_.now() - node.booted_at());
     return true;
   });
 }

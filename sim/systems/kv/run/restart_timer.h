@@ -22,15 +22,15 @@ class RestartTimer {
   // The time between two calls is the resolution of the result.
   void Poll();
   // Unset if no restarted replica has caught up.
-  std::optional<Nanos> longest() const { return longest_; }
+  std::optional<Nanos> longest_catch_up() const { return longest_catch_up_; }
 
  private:
   void NoteRestart(const SimNode& node);
 
   const Cluster& cluster_;
-  std::map<NodeId, Incarnation> seen_;
-  std::map<std::pair<NodeId, GroupId>, LogIndex> goals_;
-  std::optional<Nanos> longest_;
+  std::map<NodeId, Incarnation> last_incarnations_;
+  std::map<std::pair<NodeId, GroupId>, LogIndex> catch_up_targets_;
+  std::optional<Nanos> longest_catch_up_;
 };
 
 }  // namespace wringer::sim

@@ -35,10 +35,10 @@ bool SurvivesPowerLosses(const Scenario& scenario) {
 // `members`: how many nodes the group has at first, including a witness.
 ClaimOracle::Levels ClaimedLevels(const Scenario& s, std::size_t members) {
   const Design& design = DesignOf(s);
-  return {.all = members - (design.WitnessOf(s) == kNoNode ? 0 : 1),
-          .as_asked = SyncsBeforeAck(Kv(s).wal) &&
-                      !design.MayAckWithFewerCopies(s) &&
-                      RequiresSyncedCopies(s.workload.levels.write)};
+  return {.copies_for_all = members - (design.WitnessOf(s) == kNoNode ? 0 : 1),
+          .check_requested_level =
+              SyncsBeforeAck(Kv(s).wal) && !design.MayAckWithFewerCopies(s) &&
+              RequiresSyncedCopies(s.workload.levels.write)};
 }
 
 }  // namespace
@@ -50,30 +50,30 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
       world_(world),
       group_(group),
       findings_(world),
-      unsynced_([this](NodeId node) {
+      unsynced_losses_([this](NodeId node) {
         if (!absl::c_linear_search(group_.nodes, node)) return;
         cluster_->NotifyUnsyncedLoss(group_.group);
       }),
-      promises_(OracleGuaranteesOf(scenario), this, &findings_),
-      states_(OracleGuaranteesOf(scenario), &findings_),
+      promise_oracle_(OracleGuaranteesOf(scenario), this, &findings_),
+      state_oracle_(OracleGuaranteesOf(scenario), &findings_),
       lineage_(OracleGuaranteesOf(scenario).witness),
       at_most_once_(&lineage_, &findings_),
-      locks_(OracleGuaranteesOf(scenario), &findings_),
-      logs_(OracleGuaranteesOf(scenario), &findings_),
-      leaders_(OracleGuaranteesOf(scenario), &findings_),
-      fences_(OracleGuaranteesOf(scenario), &findings_),
-      corruption_(
+      lock_oracle_(OracleGuaranteesOf(scenario), &findings_),
+      log_oracle_(OracleGuaranteesOf(scenario), &findings_),
+      leader_oracle_(OracleGuaranteesOf(scenario), &findings_),
+      fence_oracle_(OracleGuaranteesOf(scenario), &findings_),
+      corruption_oracle_(
           group.nodes, SurvivesPowerLosses(scenario),
           [cluster](NodeId id) {
             return cluster->FindProcess(id)->node_disk().HasHiddenLosses();
           },
           &findings_),
-      leases_(OracleGuaranteesOf(scenario), this, &findings_),
-      configs_(&findings_),
-      votes_(this, &findings_),
-      group_states_(kConfigGroupGuarantees, &findings_),
-      group_logs_(kConfigGroupGuarantees, &findings_),
-      group_leaders_(kConfigGroupGuarantees, &findings_) {
+      lease_oracle_(OracleGuaranteesOf(scenario), this, &findings_),
+      config_oracle_(&findings_),
+      vote_oracle_(this, &findings_),
+      config_state_oracle_(kConfigGroupGuarantees, &findings_),
+      config_log_oracle_(kConfigGroupGuarantees, &findings_),
+      config_leader_oracle_(kConfigGroupGuarantees, &findings_) {
   WatchReplicas();
   if (group.group == kFirstDataGroup) WatchConfigGroup();
   WatchLeases();
@@ -86,36 +86,41 @@ RunOracles::RunOracles(const Scenario& scenario, Cluster* cluster, World* world,
 }
 
 void RunOracles::AfterEvent(const EventRecord& event) {
-  if (claims_ != nullptr) claims_->AfterEvent(event);
-  promises_.AfterEvent(event);
-  if (watches_leases_) leases_.AfterEvent(event);
+  if (claim_oracle_ != nullptr) claim_oracle_->AfterEvent(event);
+  promise_oracle_.AfterEvent(event);
+  if (watches_leases_) lease_oracle_.AfterEvent(event);
   const NodeId node = event.node;
   if (IsReplica(node)) {
-    if (elections_ != nullptr) UpdateElectionOracles(node, elections_.get());
-    if (versions_ != nullptr) versions_->AfterEvent(node, StatusOf(node));
-    if (kept_logs_ != nullptr) UpdateKeptLogOracle(node);
-  } else if (IsConfigNode(node) && group_elections_ != nullptr) {
-    UpdateElectionOracles(node, group_elections_.get());
+    if (election_oracles_ != nullptr)
+      UpdateElectionOracles(node, election_oracles_.get());
+    if (version_oracle_ != nullptr)
+      version_oracle_->AfterEvent(node, StatusOf(node));
+    if (kept_log_oracle_ != nullptr) UpdateKeptLogOracle(node);
+  } else if (IsConfigNode(node) && config_election_oracles_ != nullptr) {
+    UpdateElectionOracles(node, config_election_oracles_.get());
   }
 }
 
-void RunOracles::UpdateElectionOracles(NodeId node, Elections* elections) {
+void RunOracles::UpdateElectionOracles(NodeId node,
+                                       ElectionOracles* elections) {
   const replica::Replica* const replica = ReplicaOn(node);
-  const std::pair now(replica, replica != nullptr ? replica->changes() : 0);
+  const std::pair now(replica,
+                      replica != nullptr ? replica->change_count() : 0);
   const bool changed = std::exchange(last_seen_replicas_[node], now) != now;
-  if (!changed && !elections->amnesias.has_pending_checks()) return;
+  if (!changed && !elections->amnesia_oracle.has_pending_checks()) return;
   const replication::Status* const status =
       replica != nullptr ? replica->status() : nullptr;
   if (changed && status != nullptr) {
     const log_store::LogStore& log = replica->log();
-    elections->losses.OnLog(node, log.durable().log, log.proven());
+    elections->losses.OnLogPositions(node, log.durable().log,
+                                     log.loss_detectable_upto());
   }
-  votes_.AfterEvent(node, status);
-  if (IsReplica(node)) configs_.AfterEvent(node, status);
-  elections->commits.AfterEvent(node, status);
-  elections->majorities.AfterEvent(node, status);
-  elections->amnesias.AfterEvent(node, status);
-  elections->memberships.AfterEvent(node, status);
+  vote_oracle_.AfterEvent(node, status);
+  if (IsReplica(node)) config_oracle_.AfterEvent(node, status);
+  elections->commit_oracle.AfterEvent(node, status);
+  elections->majority_oracle.AfterEvent(node, status);
+  elections->amnesia_oracle.AfterEvent(node, status);
+  elections->membership_oracle.AfterEvent(node, status);
 }
 
 void RunOracles::UpdateKeptLogOracle(NodeId node) {
@@ -125,7 +130,7 @@ void RunOracles::UpdateKeptLogOracle(NodeId node) {
   // that this event has freed.
   const std::uint64_t ample = 3 * replica->options().reserve_bytes();
   const LogIndex base = replica->log().base().index;
-  kept_logs_->AfterEvent(
+  kept_log_oracle_->AfterEvent(
       node, {.base = base,
              .bytes = replica->log().BytesAfter(base),
              .short_of_space =
@@ -133,113 +138,116 @@ void RunOracles::UpdateKeptLogOracle(NodeId node) {
 }
 
 void RunOracles::WatchReplicas() {
-  if (!OracleGuaranteesOf(scenario_).synced) Observe(&unsynced_);
-  for (Oracle* oracle :
-       std::initializer_list<Oracle*>{&promises_, &states_, &logs_, &leaders_,
-                                      &fences_, &configs_, &corruption_}) {
+  if (!OracleGuaranteesOf(scenario_).synced) Observe(&unsynced_losses_);
+  for (Oracle* oracle : std::initializer_list<Oracle*>{
+           &promise_oracle_, &state_oracle_, &log_oracle_, &leader_oracle_,
+           &fence_oracle_, &config_oracle_, &corruption_oracle_}) {
     Observe(oracle);
   }
-  if (cluster_->stores() != nullptr) {
+  if (cluster_->store_mirror() != nullptr) {
     WatchStores();
   } else {
     Observe(&lineage_);
     Observe(&leader_logs_);
     Observe(&at_most_once_);
-    if (cluster_->sharded()) Observe(&locks_);
+    if (cluster_->sharded()) Observe(&lock_oracle_);
     const std::size_t members = cluster_->InitialMembers(group_.group).size();
-    claims_ = std::make_unique<ClaimOracle>(
+    claim_oracle_ = std::make_unique<ClaimOracle>(
         group_.nodes, ClaimedLevels(scenario_, members), this, &findings_);
-    Observe(claims_.get());
-    cluster_->AddViewObserver(claims_.get());
+    Observe(claim_oracle_.get());
+    cluster_->AddViewObserver(claim_oracle_.get());
     WatchAdmissions();
     if (const std::uint64_t keep = Kv(scenario_).replication.keep_log) {
-      kept_logs_ = std::make_unique<KeptLogOracle>(
+      kept_log_oracle_ = std::make_unique<KeptLogOracle>(
           keep, SurvivesPowerLosses(scenario_), &findings_);
-      Observe(kept_logs_.get());
+      Observe(kept_log_oracle_.get());
     }
   }
 }
 
 void RunOracles::WatchAdmissions() {
   if (!OracleGuaranteesOf(scenario_).in_sync_holds_all) return;
-  admissions_ =
+  admission_oracle_ =
       std::make_unique<AdmissionOracle>(group_.nodes, this, &findings_);
-  Observe(admissions_.get());
-  cluster_->AddViewObserver(admissions_.get());
+  Observe(admission_oracle_.get());
+  cluster_->AddViewObserver(admission_oracle_.get());
 }
 
 void RunOracles::WatchStores() {
   const CopyGuarantees copies =
       DesignOf(scenario_).GuaranteesOfCopies(scenario_);
-  hints_ = std::make_unique<HintOracle>(copies, cluster_->stores(), world_,
-                                        &findings_);
-  Observe(hints_.get());
-  overlaps_ =
-      std::make_unique<OverlapOracle>(copies, TombstoneLifetime(scenario_),
-                                      cluster_->stores(), world_, &findings_);
-  Observe(overlaps_.get());
-  rebuilds_ = std::make_unique<RebuildOracle>(copies.w, copies.synced,
-                                              cluster_->stores(), &findings_);
-  Observe(rebuilds_.get());
+  hint_oracle_ = std::make_unique<HintOracle>(copies, cluster_->store_mirror(),
+                                              world_, &findings_);
+  Observe(hint_oracle_.get());
+  overlap_oracle_ = std::make_unique<OverlapOracle>(
+      copies, TombstoneLifetime(scenario_), cluster_->store_mirror(), world_,
+      &findings_);
+  Observe(overlap_oracle_.get());
+  rebuild_oracle_ = std::make_unique<RebuildOracle>(
+      copies.w, copies.synced, cluster_->store_mirror(), &findings_);
+  Observe(rebuild_oracle_.get());
   if (copies.leaders_by_region) {
-    conflicts_ = std::make_unique<ConflictOracle>(world_);
-    Observe(conflicts_.get());
+    conflict_oracle_ = std::make_unique<ConflictOracle>(world_);
+    Observe(conflict_oracle_.get());
   }
   if (!copies.clock_versions) return;
-  versions_ = std::make_unique<VersionOracle>(OracleGuaranteesOf(scenario_),
-                                              &findings_);
-  Observe(versions_.get());
+  version_oracle_ = std::make_unique<VersionOracle>(
+      OracleGuaranteesOf(scenario_), &findings_);
+  Observe(version_oracle_.get());
 }
 
 void RunOracles::WatchConfigGroup() {
-  for (Oracle* oracle :
-       std::initializer_list<Oracle*>{&promises_, &group_states_, &group_logs_,
-                                      &group_leaders_, &configs_}) {
+  for (Oracle* oracle : std::initializer_list<Oracle*>{
+           &promise_oracle_, &config_state_oracle_, &config_log_oracle_,
+           &config_leader_oracle_, &config_oracle_}) {
     cluster_->AddConfigObserver(oracle);
   }
   // The fence oracle watches the epochs that the config group grants, not the
   // elections within that group.
-  cluster_->AddViewObserver(&fences_);
+  cluster_->AddViewObserver(&fence_oracle_);
 }
 
 void RunOracles::WatchLeases() {
-  if (!OracleGuaranteesOf(scenario_).leases) return;
+  if (!OracleGuaranteesOf(scenario_).uses_leases) return;
   watches_leases_ = true;
-  Observe(&leases_);
-  cluster_->AddViewObserver(&leases_);
+  Observe(&lease_oracle_);
+  cluster_->AddViewObserver(&lease_oracle_);
 }
 
 void RunOracles::WatchElections() {
   if (!cluster_->config_members().empty()) {
     const std::vector<NodeId>& nodes = cluster_->ConfigNodes();
-    group_elections_ = std::make_unique<Elections>(this, nodes, nodes);
-    cluster_->AddConfigObserver(&votes_);
-    for (Oracle* oracle : group_elections_->all()) {
+    config_election_oracles_ =
+        std::make_unique<ElectionOracles>(this, nodes, nodes);
+    cluster_->AddConfigObserver(&vote_oracle_);
+    for (Oracle* oracle : config_election_oracles_->all()) {
       cluster_->AddConfigObserver(oracle);
     }
   }
-  if (!DesignOf(scenario_).facts().votes) return;
-  elections_ = std::make_unique<Elections>(
+  if (!DesignOf(scenario_).facts().has_elections) return;
+  election_oracles_ = std::make_unique<ElectionOracles>(
       this, group_.nodes, cluster_->InitialMembers(group_.group));
-  Observe(&votes_);
-  for (Oracle* oracle : elections_->all()) Observe(oracle);
+  Observe(&vote_oracle_);
+  for (Oracle* oracle : election_oracles_->all()) Observe(oracle);
 }
 
 void RunOracles::WatchShards() {
-  owners_ = std::make_unique<OwnerOracle>(cluster_->table(), &findings_);
-  decisions_ = std::make_unique<DecisionOracle>(&findings_);
+  owner_oracle_ =
+      std::make_unique<OwnerOracle>(cluster_->shard_table(), &findings_);
+  decision_oracle_ = std::make_unique<DecisionOracle>(&findings_);
   for (const client::GroupNodes& group : cluster_->groups()) {
-    cluster_->AddObserver(owners_.get(), group.group);
-    cluster_->AddObserver(decisions_.get(), group.group);
+    cluster_->AddObserver(owner_oracle_.get(), group.group);
+    cluster_->AddObserver(decision_oracle_.get(), group.group);
   }
-  cluster_->AddObserver(owners_.get(), kClusterGroup);
-  cluster_->set_on_directory([this](const shard::Directory& directory) {
-    owners_->OnTable(directory.table());
+  cluster_->AddObserver(owner_oracle_.get(), kClusterGroup);
+  cluster_->set_on_directory_change([this](const shard::Directory& directory) {
+    owner_oracle_->OnTable(directory.table());
   });
 }
 
 void RunOracles::CheckShards() {
-  if (owners_ != nullptr && cluster_->ShardsAreIdle()) owners_->OnShardsIdle();
+  if (owner_oracle_ != nullptr && cluster_->ShardsAreIdle())
+    owner_oracle_->OnShardsIdle();
 }
 
 NodeId RunOracles::NodeOf(Slice name) const {
@@ -251,22 +259,22 @@ NodeId RunOracles::NodeOf(Slice name) const {
 
 std::optional<CopyCoverage> RunOracles::CheckCopies(
     const reports::History& history) {
-  if (overlaps_ == nullptr) return std::nullopt;
+  if (overlap_oracle_ == nullptr) return std::nullopt;
   CopyCoverage coverage;
   for (const reports::Operation& op : history.ops()) {
     if (op.outcome != reports::Outcome::kOk) continue;
-    const OverlapOracle::Answer answer{
+    const OverlapOracle::Response answer{
         .op = OpId(op.op_id),
         .key = history.key_name(op.key),
-        .called = Recorder::EventOf(op.call_seq),
-        .answered = Recorder::EventOf(op.return_seq),
+        .call_event = Recorder::EventOf(op.call_seq),
+        .response_event = Recorder::EventOf(op.return_seq),
         .at = op.return_ns,
-        .by = NodeOf(history.name(op.node)),
-        .seen = OpId(op.observed_tag)};
+        .responder = NodeOf(history.name(op.node)),
+        .observed_write = OpId(op.observed_tag)};
     ++coverage.responses;
     const bool judged = op.kind == reports::OpKind::kGet
-                            ? overlaps_->JudgeRead(answer)
-                            : overlaps_->JudgeWrite(answer);
+                            ? overlap_oracle_->JudgeRead(answer)
+                            : overlap_oracle_->JudgeWrite(answer);
     if (judged) ++coverage.judged;
   }
   return coverage;
@@ -274,17 +282,18 @@ std::optional<CopyCoverage> RunOracles::CheckCopies(
 
 std::optional<WriteConflicts> RunOracles::CountConflicts(
     const reports::History& history) const {
-  if (conflicts_ == nullptr) return std::nullopt;
-  ConflictOracle::CalledAt called;
+  if (conflict_oracle_ == nullptr) return std::nullopt;
+  ConflictOracle::CallEventByOp called;
   for (const reports::Operation& op : history.ops()) {
     if (!op.WriteAcknowledged()) continue;
     called.emplace(OpId(op.op_id), Recorder::EventOf(op.call_seq));
   }
-  WriteConflicts conflicts = conflicts_->Count(called);
-  const MergeLosses merges = CompareMerges(history, conflicts_->Merged());
-  conflicts.changes = merges.answered;
+  WriteConflicts conflicts = conflict_oracle_->CountConflicts(called);
+  const MergeLosses merges =
+      CompareMerges(history, conflict_oracle_->FinalMergedValues());
+  conflicts.changes = merges.acknowledged;
   conflicts.changes_missing = merges.missing;
-  conflicts.changes_duplicated = merges.doubled;
+  conflicts.changes_duplicated = merges.applied_twice;
   return conflicts;
 }
 
@@ -292,35 +301,37 @@ std::optional<LogForks> RunOracles::ForksFrom(
     const LineageOracle::Survivors& survivors) const {
   std::optional<LineageOracle::Forks> forks = lineage_.ForksFrom(survivors);
   if (!forks) return std::nullopt;
-  LogForks result{.dropped = {}, .kept = std::move(forks->kept)};
-  for (const LineageOracle::Dropped& dropped : forks->dropped) {
-    result.dropped.push_back({.op = dropped.op,
-                              .by_failover = !leader_logs_.LeaderHad(
-                                  dropped.replacing_term, dropped.entry),
-                              .repeated = dropped.repeated,
-                              .takes_effect = dropped.takes_effect});
+  LogForks result{.dropped = {},
+                  .surviving_terms = std::move(forks->surviving_terms)};
+  for (const LineageOracle::DroppedOp& dropped : forks->dropped) {
+    result.dropped.push_back(
+        {.op = dropped.op,
+         .by_failover =
+             !leader_logs_.LeaderHad(dropped.replacing_term, dropped.entry),
+         .was_duplicate = dropped.was_duplicate,
+         .reapplied_after_fork = dropped.reapplied_after_fork});
   }
   return result;
 }
 
-RunOracles::Elections::Elections(RunOracles* run,
-                                 const std::vector<NodeId>& nodes,
-                                 const std::vector<NodeId>& first_voters)
+RunOracles::ElectionOracles::ElectionOracles(
+    RunOracles* run, const std::vector<NodeId>& nodes,
+    const std::vector<NodeId>& first_voters)
     : losses(run,
              [cluster = run->cluster_](NodeId id) {
                cluster->NotifySilentLoss(id, /*only_log=*/true);
              }),
-      commits(nodes, run, &losses, &run->findings_),
-      majorities(OracleGuaranteesOf(run->scenario_), nodes, run,
-                 &run->findings_,
-                 nodes == run->group_.nodes ? run->world_ : nullptr),
-      amnesias(run, &run->findings_),
-      memberships(first_voters, run, &run->findings_) {}
+      commit_oracle(nodes, run, &losses, &run->findings_),
+      majority_oracle(OracleGuaranteesOf(run->scenario_), nodes, run,
+                      &run->findings_,
+                      nodes == run->group_.nodes ? run->world_ : nullptr),
+      amnesia_oracle(run, &run->findings_),
+      membership_oracle(first_voters, run, &run->findings_) {}
 
 const replica::Replica* RunOracles::ReplicaOn(NodeId id) const {
   const SimNode* node = cluster_->FindProcess(id);
   if (node == nullptr) return nullptr;
-  return node->Find(IsConfigNode(id) ? kClusterGroup : group_.group);
+  return node->FindReplica(IsConfigNode(id) ? kClusterGroup : group_.group);
 }
 
 std::optional<replica::ReplicaView> RunOracles::InspectReplica(
@@ -360,7 +371,7 @@ std::string RunOracles::MissingAfterPowerLoss(
   if (node->node_disk().HasHiddenLosses()) return "";
   log_store::LogStoreOptions options = ReplicaOn(id)->options().log;
   options.bootstrap = false;
-  const absl::StatusOr<log_store::Recovery> found =
+  const absl::StatusOr<log_store::RecoveryResult> found =
       RecoverShadow(id, node->disk(), options, world_->stacks());
   if (!found.ok()) return std::string(found.status().message());
   const replication::RecoveredLog& held = found->log;

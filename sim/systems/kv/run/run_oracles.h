@@ -69,7 +69,7 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   }
 
   bool OwnersMayDisagree() const {
-    return owners_ != nullptr && owners_->may_disagree();
+    return owner_oracle_ != nullptr && owner_oracle_->may_disagree();
   }
   // Checks the final owners of all shards. Does nothing while a shard moves, or
   // if this is not the first data group.
@@ -86,9 +86,9 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
 
   GroupId group() const { return group_.group; }
   const FindingLog& findings() const { return findings_; }
-  const PromiseOracle& promises() const { return promises_; }
-  const ConfigOracle& configs() const { return configs_; }
-  const StateOracle& states() const { return states_; }
+  const PromiseOracle& promise_oracle() const { return promise_oracle_; }
+  const ConfigOracle& config_oracle() const { return config_oracle_; }
+  const StateOracle& state_oracle() const { return state_oracle_; }
   // Statistics of write conflicts; nullopt unless several leaders accept
   // writes.
   std::optional<WriteConflicts> CountConflicts(
@@ -96,30 +96,32 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   const LineageOracle& lineage() const { return lineage_; }
   // Nodes whose damaged disks lost the end of the log in an undetectable way.
   std::vector<NodeId> NodesWithSilentLoss() const {
-    return elections_ ? elections_->losses.Nodes() : std::vector<NodeId>();
+    return election_oracles_ ? election_oracles_->losses.NodesWithLoss()
+                             : std::vector<NodeId>();
   }
 
  private:
   // The oracles of elections, for the replicas or for the config group.
-  struct Elections {
+  struct ElectionOracles {
     // `first_voters` are the initial voters among `nodes`.
-    Elections(RunOracles* run, const std::vector<NodeId>& nodes,
-              const std::vector<NodeId>& first_voters);
+    ElectionOracles(RunOracles* run, const std::vector<NodeId>& nodes,
+                    const std::vector<NodeId>& first_voters);
     std::array<Oracle*, 5> all() {
-      return {&losses, &commits, &majorities, &amnesias, &memberships};
+      return {&losses, &commit_oracle, &majority_oracle, &amnesia_oracle,
+              &membership_oracle};
     }
 
     SilentLosses losses;
-    CommitOracle commits;
-    MajorityOracle majorities;
-    AmnesiaOracle amnesias;
-    MembershipOracle memberships;
+    CommitOracle commit_oracle;
+    MajorityOracle majority_oracle;
+    AmnesiaOracle amnesia_oracle;
+    MembershipOracle membership_oracle;
   };
 
   // Passes the event to the oracles that check something after each event.
   void AfterEvent(const EventRecord& event) override;
   // Does nothing if the node's replica has not changed since the last call.
-  void UpdateElectionOracles(NodeId node, Elections* elections);
+  void UpdateElectionOracles(NodeId node, ElectionOracles* elections);
 
   void UpdateKeptLogOracle(NodeId node);
 
@@ -151,39 +153,40 @@ class RunOracles final : public ReplicaProbe, private WorldObserver {
   World* const world_;
   const client::GroupNodes group_;
   FindingLog findings_;
-  UnsyncedLosses unsynced_;
-  PromiseOracle promises_;
-  StateOracle states_;
+  UnsyncedLosses unsynced_losses_;
+  PromiseOracle promise_oracle_;
+  StateOracle state_oracle_;
   LineageOracle lineage_;
   LeaderLogs leader_logs_;
   OnceOracle at_most_once_;
-  LockOracle locks_;
-  LogOracle logs_;
-  LeaderOracle leaders_;
-  FenceOracle fences_;
-  CorruptionOracle corruption_;
-  LeaseOracle leases_;
+  LockOracle lock_oracle_;
+  LogOracle log_oracle_;
+  LeaderOracle leader_oracle_;
+  FenceOracle fence_oracle_;
+  CorruptionOracle corruption_oracle_;
+  LeaseOracle lease_oracle_;
   bool watches_leases_ = false;
-  ConfigOracle configs_;
-  VoteOracle votes_;  // checks replicas and config nodes
+  ConfigOracle config_oracle_;
+  VoteOracle vote_oracle_;  // checks replicas and config nodes
   // For the config group, which has its own log.
-  StateOracle group_states_;
-  LogOracle group_logs_;
-  LeaderOracle group_leaders_;
-  std::unique_ptr<HintOracle> hints_;            // leaderless models
-  std::unique_ptr<OverlapOracle> overlaps_;      // leaderless models
-  std::unique_ptr<RebuildOracle> rebuilds_;      // leaderless models
-  std::unique_ptr<VersionOracle> versions_;      // last writer wins
-  std::unique_ptr<ConflictOracle> conflicts_;    // multi-leader
-  std::unique_ptr<ClaimOracle> claims_;          // models with a log
-  std::unique_ptr<KeptLogOracle> kept_logs_;     // with replication.keep_log
-  std::unique_ptr<AdmissionOracle> admissions_;  // primary-backup, sync
-  std::unique_ptr<OwnerOracle> owners_;          // checks all groups
-  std::unique_ptr<DecisionOracle> decisions_;    // checks all groups
-  std::unique_ptr<Elections> elections_;         // raft
-  std::unique_ptr<Elections> group_elections_;   // for the config group
-  // The replica that the election oracles last saw, and its Replica::changes at
-  // that time.
+  StateOracle config_state_oracle_;
+  LogOracle config_log_oracle_;
+  LeaderOracle config_leader_oracle_;
+  std::unique_ptr<HintOracle> hint_oracle_;          // leaderless models
+  std::unique_ptr<OverlapOracle> overlap_oracle_;    // leaderless models
+  std::unique_ptr<RebuildOracle> rebuild_oracle_;    // leaderless models
+  std::unique_ptr<VersionOracle> version_oracle_;    // last writer wins
+  std::unique_ptr<ConflictOracle> conflict_oracle_;  // multi-leader
+  std::unique_ptr<ClaimOracle> claim_oracle_;        // models with a log
+  std::unique_ptr<KeptLogOracle> kept_log_oracle_;  // with replication.keep_log
+  std::unique_ptr<AdmissionOracle> admission_oracle_;  // primary-backup, sync
+  std::unique_ptr<OwnerOracle> owner_oracle_;          // checks all groups
+  std::unique_ptr<DecisionOracle> decision_oracle_;    // checks all groups
+  std::unique_ptr<ElectionOracles> election_oracles_;  // raft
+  // For the config group.
+  std::unique_ptr<ElectionOracles> config_election_oracles_;
+  // The replica that the election oracles last saw, and its
+  // Replica::change_count at that time.
   ByNode<std::pair<const replica::Replica*, std::uint64_t>> last_seen_replicas_;
 };
 

@@ -13,9 +13,9 @@ namespace wringer::sim {
 namespace {
 
 // A queue of this many messages is a backlog; healthy nodes have a few.
-constexpr std::uint64_t kLongQueue = 100;
+constexpr std::uint64_t kBacklogQueueLength = 100;
 // Elections alone add fewer log entries than this in one period of settling.
-constexpr std::uint64_t kManyEntries = 100;
+constexpr std::uint64_t kBusyEntryThreshold = 100;
 
 Nanos ClientDeadlineOf(const WorkloadSpec& workload) {
   const auto attempts = static_cast<Nanos>(workload.retries) + 1;
@@ -27,7 +27,7 @@ std::string LogEndsText(const Recoverability& core) {
   std::string text;
   bool differ = false;
   std::optional<LogPosition> first;
-  for (const SimNode* node : core.Core()) {
+  for (const SimNode* node : core.CoreNodes()) {
     const LogPosition last = node->Inspect().log_last;
     differ |= first.has_value() && *first != last;
     if (!first) first = last;
@@ -46,7 +46,7 @@ std::string DifferenceText(const Recoverability& core) {
   const auto applied = [](const SimNode* node) {
     return node->Inspect().applied.index.value();
   };
-  for (const SimNode* node : core.Core()) {
+  for (const SimNode* node : core.CoreNodes()) {
     if (!node->serving()) {
       return absl::StrCat("replicas differ: ", NodeName(node->id()),
                           " is not serving");
@@ -69,7 +69,7 @@ std::string DifferenceText(const Recoverability& core) {
 // "n1 applied 690 of its 880 log entries"; empty if the log of every replica
 // is executed.
 std::string UnexecutedText(const Recoverability& core) {
-  for (const SimNode* node : core.Core()) {
+  for (const SimNode* node : core.CoreNodes()) {
     const replica::ReplicaView view = node->Inspect();
     if (view.applied.index >= view.log_last.index) continue;
     return absl::StrCat(NodeName(node->id()), " applied ",
@@ -82,7 +82,7 @@ std::string UnexecutedText(const Recoverability& core) {
 // "the disks of n1, n2 are full: raise disk.capacity"; empty if none is.
 std::string FullDisksText(const Recoverability& core) {
   std::vector<NodeId> nodes;
-  for (const SimNode* node : core.Core()) {
+  for (const SimNode* node : core.CoreNodes()) {
     const SimDisk& disk = node->disk();
     const bool full = disk.stats().no_space_errors > 0 &&
                       disk.free_bytes() < disk.options().capacity_bytes / 100;
@@ -120,22 +120,23 @@ Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed) {
 
 Backlog BacklogOf(const Recoverability& core, const Cluster& cluster) {
   const WorkloadCounts& counts = cluster.recorder().counts();
-  Backlog backlog{.executed = core.Progress(),
-                  .logged = core.LogProgress(),
-                  .received = core.SnapshotProgress(),
-                  .repaired = cluster.stores() == nullptr
-                                  ? 0
-                                  : cluster.stores()->newer_versions(),
-                  .returned = counts.ok + counts.failed + counts.unknown,
-                  .open = cluster.recorder().open(),
-                  .at = cluster.now()};
-  backlog.finishing = backlog.open == 0 && !cluster.ClientsIdle();
-  for (const SimNode* node : core.Core()) {
-    backlog.cpu_time += node->runtime().busy_until() - backlog.at;
+  Backlog backlog{
+      .executed_entries = core.AppliedProgress(),
+      .logged_entries = core.LogProgress(),
+      .snapshot_bytes = core.SnapshotProgress(),
+      .repaired_versions = cluster.store_mirror() == nullptr
+                               ? 0
+                               : cluster.store_mirror()->version_advances(),
+      .completed_ops = counts.ok + counts.failed + counts.unknown,
+      .pending_ops = cluster.recorder().open_call_count(),
+      .at = cluster.now()};
+  backlog.client_finishing = backlog.pending_ops == 0 && !cluster.ClientsIdle();
+  for (const SimNode* node : core.CoreNodes()) {
+    backlog.pending_cpu_time += node->runtime().busy_until() - backlog.at;
     backlog.disk_time += node->disk().device().queue_time().Until(backlog.at);
   }
   for (const NodeId node : cluster.Replicas()) {
-    backlog.waiting += cluster.network().WaitingFor(node);
+    backlog.queued_messages += cluster.network().CountWaitingMessages(node);
   }
   return backlog;
 }
@@ -146,9 +147,11 @@ bool DisksWereBusy(const Backlog& before, const Backlog& now) {
 }
 
 bool MadeProgress(const Backlog& before, const Backlog& now) {
-  // Uses !=, because `executed` shrinks when a node deletes a replica.
-  return now.executed != before.executed || now.repaired > before.repaired ||
-         now.finishing || DisksWereBusy(before, now) || IsBusy(before, now);
+  // Uses !=, because `executed_entries` shrinks when a node deletes a replica.
+  return now.executed_entries != before.executed_entries ||
+         now.repaired_versions > before.repaired_versions ||
+         now.client_finishing || DisksWereBusy(before, now) ||
+         IsBusy(before, now);
 }
 
 bool ShouldKeepWaiting(int periods, const Backlog& before, const Backlog& now) {
@@ -158,14 +161,16 @@ bool ShouldKeepWaiting(int periods, const Backlog& before, const Backlog& now) {
 }
 
 bool IsBusy(const Backlog& before, const Backlog& now) {
-  const bool stored =
-      now.executed > before.executed || now.repaired > before.repaired;
+  const bool stored = now.executed_entries > before.executed_entries ||
+                      now.repaired_versions > before.repaired_versions;
   return (stored && DisksWereBusy(before, now)) ||
-         now.executed > before.executed + kManyEntries ||
-         now.logged > before.logged + kManyEntries ||
-         now.received > before.received || now.returned > before.returned ||
-         now.cpu_time + kSecond < before.cpu_time ||
-         (before.waiting > kLongQueue && now.waiting < before.waiting);
+         now.executed_entries > before.executed_entries + kBusyEntryThreshold ||
+         now.logged_entries > before.logged_entries + kBusyEntryThreshold ||
+         now.snapshot_bytes > before.snapshot_bytes ||
+         now.completed_ops > before.completed_ops ||
+         now.pending_cpu_time + kSecond < before.pending_cpu_time ||
+         (before.queued_messages > kBacklogQueueLength &&
+          now.queued_messages < before.queued_messages);
 }
 
 std::string DescribeUnsettledState(const Recoverability& core,
@@ -184,20 +189,21 @@ std::string DescribeUnsettledState(const Recoverability& core,
   if (!full.empty()) add(full);
   if (!core.HasLeader()) add("there is no leader");
   if (!core.CoreAgrees()) {
-    const bool has_log = cluster.stores() == nullptr;
+    const bool has_log = cluster.store_mirror() == nullptr;
     const std::string where = has_log ? DifferenceText(core) : "";
     const std::string behind = has_log ? UnexecutedText(core) : "";
     add(!where.empty() ? where : !behind.empty() ? behind : "replicas differ");
   }
-  if (backlog.open > 0) {
-    add(absl::StrCat(Pluralize(backlog.open, "operation"),
+  if (backlog.pending_ops > 0) {
+    add(absl::StrCat(Pluralize(backlog.pending_ops, "operation"),
                      " without a response"));
   }
-  if (backlog.finishing) {
+  if (backlog.client_finishing) {
     add("a client has not finished a transaction or an index build");
   }
-  if (backlog.waiting > kLongQueue) {
-    add(absl::StrCat(backlog.waiting, " messages are queued at busy nodes"));
+  if (backlog.queued_messages > kBacklogQueueLength) {
+    add(absl::StrCat(backlog.queued_messages,
+                     " messages are queued at busy nodes"));
   }
   return text;
 }

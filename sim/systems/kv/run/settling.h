@@ -46,17 +46,19 @@ Nanos ExpiryTimeOf(const Scenario& scenario, Nanos elapsed);
 
 // Counts of finished and pending work at one moment.
 struct Backlog {
-  std::uint64_t executed = 0;  // log entries, by all replicas together
-  std::uint64_t logged = 0;    // last log indexes of all replicas, added up
-  std::uint64_t received = 0;  // bytes of replica snapshots
-  std::uint64_t repaired = 0;  // newer versions that owners of keys received
-  std::uint64_t returned = 0;  // operations that ended, even by a timeout
-  std::uint64_t waiting = 0;   // messages that wait for a busy node
-  Nanos cpu_time = 0;          // work that the CPUs of all nodes have yet to do
-  std::uint64_t open = 0;      // operations without a response
+  std::uint64_t executed_entries = 0;  // log entries, by all replicas together
+  // Last log indexes of all replicas, added up.
+  std::uint64_t logged_entries = 0;
+  std::uint64_t snapshot_bytes = 0;  // bytes of replica snapshots
+  // Newer versions that owners of keys received.
+  std::uint64_t repaired_versions = 0;
+  std::uint64_t completed_ops = 0;  // operations that ended, even by a timeout
+  std::uint64_t queued_messages = 0;  // messages that wait for a busy node
+  Nanos pending_cpu_time = 0;  // work that the CPUs of all nodes have yet to do
+  std::uint64_t pending_ops = 0;  // operations without a response
   // All operations have ended, but a client is still finishing a transaction or
   // creating an index. The client may pause for seconds between its attempts.
-  bool finishing = false;
+  bool client_finishing = false;
   Nanos at = 0;
   Nanos disk_time = 0;  // time that requests spent in all disk queues
 };
@@ -95,17 +97,18 @@ class AgreementTimer {
       const Nanos length = now - agreed_at_;
       // If the limit is exceeded, record the time since the end of the load:
       // the report shows it as the moment at which the replicas agreed.
-      took_ = std::max(took_, limit_ && length > *limit_ ? now : length);
+      time_to_agree_ =
+          std::max(time_to_agree_, limit_ && length > *limit_ ? now : length);
     }
     if (agree) agreed_at_ = now;
     differed_ = !agree;
   }
-  Nanos took() const { return took_; }
+  Nanos time_to_agree() const { return time_to_agree_; }
 
  private:
   const std::optional<Nanos> limit_;
   Nanos agreed_at_ = 0;
-  Nanos took_ = 0;
+  Nanos time_to_agree_ = 0;
   bool differed_ = true;
 };
 

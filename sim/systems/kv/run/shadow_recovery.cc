@@ -15,7 +15,7 @@ namespace {
 
 class NullListener final : public log_store::LogStoreListener {
  public:
-  void OnDurable(const log_store::DurableMark&) override {}
+  void OnDurable(const log_store::DurablePoint&) override {}
   void OnLogError(const absl::Status&) override {}
 };
 
@@ -29,7 +29,7 @@ class NullBus final : public env::MessageBus {
 
 }  // namespace
 
-absl::StatusOr<log_store::Recovery> RecoverShadow(
+absl::StatusOr<log_store::RecoveryResult> RecoverShadow(
     NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
     fiber::StackSlabCache* stacks) {
   constexpr Nanos kLimit = 3600 * kSecond;
@@ -62,7 +62,7 @@ absl::StatusOr<log_store::Recovery> RecoverShadow(
   NullListener listener;
   std::unique_ptr<log_store::LogStore> store =
       log_store::NewLogStore(options, &env);
-  absl::StatusOr<log_store::Recovery> recovery =
+  absl::StatusOr<log_store::RecoveryResult> recovery =
       absl::DeadlineExceededError("recovery did not finish");
   runtime.Spawn("shadow", [&] {
     recovery = store->Open(&listener);

@@ -19,7 +19,7 @@ namespace wringer::sim {
 // null. Sectors that the node failed to read are also broken in the copy.
 // Otherwise recovery could read an old, corrupted log that the node has already
 // replaced with a new one.
-absl::StatusOr<log_store::Recovery> RecoverShadow(
+absl::StatusOr<log_store::RecoveryResult> RecoverShadow(
     NodeId node, SimDisk& original, const log_store::LogStoreOptions& options,
     fiber::StackSlabCache* stacks);
 

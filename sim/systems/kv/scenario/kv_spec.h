@@ -76,12 +76,14 @@ struct KvSpec {
 
 // REQUIRES: it is a scenario of our database. A default-constructed Scenario is
 // one: synchronous primary-backup over the memory engine.
-inline const KvSpec& Kv(const Scenario& s) { return s.own.As<KvSpec>(); }
-inline KvSpec& Kv(Scenario& s) { return s.own.As<KvSpec>(); }
-inline const KvCluster& Kv(const ClusterSpec& c) {
-  return c.own.As<KvCluster>();
+inline const KvSpec& Kv(const Scenario& s) {
+  return s.system_data.As<KvSpec>();
 }
-inline KvCluster& Kv(ClusterSpec& c) { return c.own.As<KvCluster>(); }
+inline KvSpec& Kv(Scenario& s) { return s.system_data.As<KvSpec>(); }
+inline const KvCluster& Kv(const ClusterSpec& c) {
+  return c.system_data.As<KvCluster>();
+}
+inline KvCluster& Kv(ClusterSpec& c) { return c.system_data.As<KvCluster>(); }
 
 }  // namespace wringer::sim
 

@@ -27,14 +27,15 @@ struct DefaultsCodec {
   static void Read(const DocValue& value, const Field& field, Scenario* s,
                    DiagnosticLog* log) {
     if (!value.is_string() || value.text != kServer) {
-      WrongType(value, field, "a set of defaults", "write \"wringerd\"", log);
+      ReportWrongType(value, field, "a set of defaults", "write \"wringerd\"",
+                      log);
       return;
     }
     UseServerDefaults(s);
   }
   static std::optional<std::string> Write(const Scenario&) { return {}; }
   static std::string Json(const Field&) {
-    return JsonChoice(std::vector<Slice>{kServer});
+    return ChoiceSchema(std::vector<Slice>{kServer});
   }
 };
 
@@ -68,26 +69,26 @@ const Table& KvClusterTable() {
   static const Table kTable = Section<S>(
       "The nodes, n1 to nN, and the config service.",
       {*ClusterTable().Find("nodes"), *ClusterTable().Find("zones"),
-       Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::groups>(
+       Value<Count32, &S::system_data, kAs<KvCluster>, &KvCluster::groups>(
            "groups",
            "number of replica groups, each with its own log and part of the "
            "key space; with 1, every node stores all data",
            "6")
            .Between(1, 999),
-       Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::copies>(
+       Value<Count32, &S::system_data, kAs<KvCluster>, &KvCluster::copies>(
            "copies",
            "number of replicas per group, if there are multiple groups")
            .Between(1, 9),
-       Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::shards>(
+       Value<Count32, &S::system_data, kAs<KvCluster>, &KvCluster::shards>(
            "shards",
            "initial number of shards, assigned to the groups round-robin; 0 "
            "means one per group")
            .Between(0, 100'000),
-       Value<ChoiceCodec<shard::Placement>, &S::own, kAs<KvCluster>,
+       Value<ChoiceCodec<shard::Placement>, &S::system_data, kAs<KvCluster>,
              &KvCluster::placement>("placement",
                                     "how keys are divided into shards"),
-       SubTable<&S::own, kAs<KvCluster>, &KvCluster::balancer>("balancer",
-                                                               BalancerTable),
+       SubTable<&S::system_data, kAs<KvCluster>, &KvCluster::balancer>(
+           "balancer", BalancerTable),
        Value<ChoiceCodec<ConfigServiceKind>, &S::config_service>(
            "config_service",
            "service that grants epochs and stores the in-sync set"),
@@ -95,7 +96,7 @@ const Table& KvClusterTable() {
            "config_nodes",
            "number of members of a Raft config service, named m1 to mN")
            .Between(1, 9),
-       Value<Count32, &S::own, kAs<KvCluster>, &KvCluster::sessions>(
+       Value<Count32, &S::system_data, kAs<KvCluster>, &KvCluster::sessions>(
            "sessions",
            "max number of client sessions per replica; the least recently used "
            "session is evicted")
@@ -104,17 +105,18 @@ const Table& KvClusterTable() {
            "restart_halted",
            "delay before a supervisor restarts a node that halted on a disk "
            "error; with 0s, the node stays down until the settle phase"),
-       Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::upgrade>(
+       Value<FlagCodec, &S::system_data, kAs<KvCluster>, &KvCluster::upgrade>(
            "upgrade",
            "simulate a rolling upgrade: each node starts on the previous "
            "version and switches to the new one when it restarts"),
-       Value<DurationCodec, &S::own, kAs<KvCluster>,
+       Value<DurationCodec, &S::system_data, kAs<KvCluster>,
              &KvCluster::keep_tombstones>(
            "keep_tombstones",
            "age at which the leader purges tombstones in models with a log "
            "(wringerd uses 10 s); 0s disables purging under load",
            "\"10s\""),
-       Value<FlagCodec, &S::own, kAs<KvCluster>, &KvCluster::server_tuning>(
+       Value<FlagCodec, &S::system_data, kAs<KvCluster>,
+             &KvCluster::server_tuning>(
            "server_tuning",
            "use wringerd's replica settings: a longer backlog and no state "
            "digest, which the safety/state and safety/once checks require; "
@@ -178,8 +180,8 @@ const Table& DeploymentTable() {
 }
 
 template <auto kMember>
-Field OwnTable(Slice key, const Table& (*table)()) {
-  return SubTable<&Scenario::own, kAs<KvSpec>, kMember>(key, table);
+Field KvSubTable(Slice key, const Table& (*table)()) {
+  return SubTable<&Scenario::system_data, kAs<KvSpec>, kMember>(key, table);
 }
 
 }  // namespace
@@ -203,7 +205,7 @@ const Table& ScenarioTable() {
     place("cluster")->table = KvClusterTable;
     table.fields.insert(
         place("run"),
-        Whole<DefaultsCodec>(
+        WholeObjectField<DefaultsCodec>(
             "defaults",
             "give the unwritten keys of [cluster], [storage], [wal] and "
             "[replication] the defaults of the real server; a written "
@@ -211,13 +213,14 @@ const Table& ScenarioTable() {
             "\"wringerd\""));
     table.fields.insert(
         place("network"),
-        {OwnTable<&KvSpec::storage>("storage", StorageTable),
-         OwnTable<&KvSpec::wal>("wal", WalTable),
-         OwnTable<&KvSpec::replication>("replication", ReplicationTable),
-         OwnTable<&KvSpec::overload>("overload", OverloadTable)});
+        {KvSubTable<&KvSpec::storage>("storage", StorageOptionTable),
+         KvSubTable<&KvSpec::wal>("wal", WalOptionTable),
+         KvSubTable<&KvSpec::replication>("replication",
+                                          ReplicationOptionTable),
+         KvSubTable<&KvSpec::overload>("overload", OverloadOptionTable)});
     table.fields.insert(
         place("regression"),
-        OwnTable<&KvSpec::deployment>("deployment", DeploymentTable));
+        KvSubTable<&KvSpec::deployment>("deployment", DeploymentTable));
     return table;
   }();
   return kTable;

@@ -26,7 +26,7 @@ std::uint64_t StreamOf(ReplicationModel model) {
 // Draws times so short that hints and tombstones expire within the run.
 void DrawExpiry(std::uint64_t seed, QuorumOptions* quorum) {
   Draw draw(seed, SwarmGroup::kReplication, kExpiryStream);
-  const bool on = draw.Percent(60);
+  const bool on = draw.PercentChance(60);
   const Nanos ttl = draw.Between(2, 30) * 100 * kMillisecond;
   const Nanos grace = ttl + draw.Between(0, 20) * 100 * kMillisecond;
   if (!on) return;
@@ -37,7 +37,7 @@ void DrawExpiry(std::uint64_t seed, QuorumOptions* quorum) {
 void DrawKeptLog(std::uint64_t seed, ReplicationSpec* replication) {
   Draw draw(seed, SwarmGroup::kReplication, kKeptLogStream);
   const std::uint64_t bytes = draw.PowerOfTwoMultiple(1 * kKiB, 256 * kKiB);
-  if (draw.Percent(15)) replication->keep_log = bytes;
+  if (draw.PercentChance(15)) replication->keep_log = bytes;
 }
 
 void DrawDetector(std::uint64_t seed, DetectorOptions* detector) {
@@ -48,15 +48,15 @@ void DrawDetector(std::uint64_t seed, DetectorOptions* detector) {
   detector->kind = draw.Of(kKinds);
   detector->interval = draw.Between(2, 10) * 10 * kMillisecond;
   detector->timeout = detector->interval * draw.Between(5, 10);
-  detector->phi = draw.Count(5, 12);
-  detector->indirect = draw.Count(0, 3);
+  detector->phi = draw.CountBetween(5, 12);
+  detector->indirect = draw.CountBetween(0, 3);
 }
 
 // SQLite is drawn rarely, because it takes several times the CPU time of the
 // other engines.
 void DrawEngine(std::uint64_t seed, StorageSpec* storage) {
   Draw draw(seed, SwarmGroup::kStorage, 1);
-  const std::uint32_t draws = draw.Count(1, 100);
+  const std::uint32_t draws = draw.CountBetween(1, 100);
   storage->engine = draws <= 38   ? "lsm"
                     : draws <= 72 ? "btree"
                     : draws <= 96 ? "memory"
@@ -71,17 +71,18 @@ void DrawLsm(std::uint64_t seed, storage::lsm::Options* lsm) {
   lsm->cache_bytes = draw.PowerOfTwoMultiple(1 * kKiB, 256 * kKiB);
   constexpr std::uint32_t kBits[] = {0, 1, 10, 10};
   lsm->bloom_bits = draw.Of(kBits);
-  lsm->compression = draw.Percent(30) ? Compression::kZstd : Compression::kNone;
+  lsm->compression =
+      draw.PercentChance(30) ? Compression::kZstd : Compression::kNone;
   lsm->compaction =
-      draw.Percent(60) ? Compaction::kLeveled : Compaction::kTiered;
+      draw.PercentChance(60) ? Compaction::kLeveled : Compaction::kTiered;
   lsm->level_bytes = draw.PowerOfTwoMultiple(2 * kKiB, 64 * kKiB);
-  lsm->level_ratio = draw.Count(2, 10);
-  lsm->level0_compact = draw.Count(1, 4);
-  lsm->level0_slow = lsm->level0_compact + draw.Count(1, 4);
-  lsm->level0_stop = lsm->level0_slow + draw.Count(1, 4);
-  lsm->direct_io = draw.Percent(25);
-  lsm->open_tables = draw.Count(1, 16);
-  if (draw.Percent(25)) lsm->read_ahead_bytes = 0;
+  lsm->level_ratio = draw.CountBetween(2, 10);
+  lsm->level0_compact = draw.CountBetween(1, 4);
+  lsm->level0_slow = lsm->level0_compact + draw.CountBetween(1, 4);
+  lsm->level0_stop = lsm->level0_slow + draw.CountBetween(1, 4);
+  lsm->direct_io = draw.PercentChance(25);
+  lsm->open_tables = draw.CountBetween(1, 16);
+  if (draw.PercentChance(25)) lsm->read_ahead_bytes = 0;
 }
 
 void DrawBtree(std::uint64_t seed, storage::btree::Options* btree) {
@@ -90,7 +91,7 @@ void DrawBtree(std::uint64_t seed, storage::btree::Options* btree) {
   btree->cache_bytes = draw.PowerOfTwoMultiple(4 * kKiB, 256 * kKiB);
   constexpr std::uint32_t kPages[] = {0, 1, 4, 16, 16};
   btree->vacuum_pages = draw.Of(kPages);
-  btree->direct_io = draw.Percent(25);
+  btree->direct_io = draw.PercentChance(25);
 }
 
 // The sync setting is not drawn, because SQLite documents that lower settings
@@ -110,7 +111,7 @@ void DrawSqlite(std::uint64_t seed, storage::sqlite::Options* sqlite) {
 void DrawScrub(std::uint64_t seed, StorageSpec* storage) {
   Draw draw(seed, SwarmGroup::kStorage, 5);
   const std::uint64_t rate = draw.PowerOfTwoMultiple(1 * kMiB, 8 * kMiB);
-  if (draw.Percent(33)) storage->scrub = rate;
+  if (draw.PercentChance(33)) storage->scrub = rate;
 }
 
 }  // namespace
@@ -121,23 +122,24 @@ void DrawRun(std::uint64_t seed, RunSpec* run) {
   run->settle = 20 * kSecond;
 }
 
-CoreRule DrawCore(std::uint64_t seed) {
-  Draw draw(seed, SwarmGroup::kCore);
-  return draw.Percent(40) ? CoreRule::kSmallest : CoreRule::kAll;
+HealedCore DrawCore(std::uint64_t seed) {
+  Draw draw(seed, SwarmGroup::kPermanentFailures);
+  return draw.PercentChance(40) ? HealedCore::kSmallest : HealedCore::kAll;
 }
 
 void DrawCluster(std::uint64_t seed, ClusterSpec* cluster) {
   Draw draw(seed, SwarmGroup::kCluster);
   constexpr std::uint32_t kNodes[] = {3, 3, 3, 4, 5, 5, 5, 6, 7};
   cluster->nodes = draw.Of(kNodes);
-  cluster->config_service = draw.Percent(60) ? ConfigServiceKind::kScripted
-                                             : ConfigServiceKind::kRaft;
-  cluster->config_nodes = draw.Percent(75) ? 3 : 5;
+  cluster->config_service = draw.PercentChance(60)
+                                ? ConfigServiceKind::kScripted
+                                : ConfigServiceKind::kRaft;
+  cluster->config_nodes = draw.PercentChance(75) ? 3 : 5;
   Draw sessions(seed, SwarmGroup::kCluster, 1);
-  const std::uint32_t few = sessions.Count(2, 10);
-  if (sessions.Percent(10)) Kv(*cluster).sessions = few;
+  const std::uint32_t few = sessions.CountBetween(2, 10);
+  if (sessions.PercentChance(10)) Kv(*cluster).sessions = few;
   Kv(*cluster).server_tuning =
-      Draw(seed, SwarmGroup::kCluster, kTuningStream).Percent(15);
+      Draw(seed, SwarmGroup::kCluster, kTuningStream).PercentChance(15);
   DrawPurge(seed, /*percent=*/60, cluster);
 }
 
@@ -145,7 +147,7 @@ void DrawPurge(std::uint64_t seed, std::uint32_t percent,
                ClusterSpec* cluster) {
   Draw draw(seed, SwarmGroup::kCluster, kPurgeStream);
   const Nanos keep = Nanos(draw.PowerOfTwoMultiple(4, 1024)) * kMillisecond;
-  if (draw.Percent(percent)) Kv(*cluster).keep_tombstones = keep;
+  if (draw.PercentChance(percent)) Kv(*cluster).keep_tombstones = keep;
 }
 
 // A model is listed several times to give it more weight. Any change of this
@@ -195,8 +197,8 @@ void DrawWal(std::uint64_t seed, WalOptions* wal) {
   wal->sync = draw.Of(kSyncs);
   wal->delay = draw.Between(1, 20) * 500 * kMicrosecond;
   wal->segment = draw.PowerOfTwoMultiple(16 * kKiB, 4 * kMiB);
-  wal->gather = draw.Percent(25);
-  if (draw.Percent(20))
+  wal->gather = draw.PercentChance(25);
+  if (draw.PercentChance(20))
     wal->prefill = draw.PowerOfTwoMultiple(2 * kKiB, 32 * kKiB);
 }
 

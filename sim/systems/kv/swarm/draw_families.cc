@@ -11,14 +11,14 @@ namespace {
 class Family {
  public:
   Family(std::uint64_t seed, SwarmGroup group, std::uint32_t percent)
-      : draw_(seed, group), on_(draw_.Percent(percent)) {}
+      : draw_(seed, group), on_(draw_.PercentChance(percent)) {}
 
   bool on() const { return on_; }
   Draw& draw() { return draw_; }
   // Draws weight and duration of one kind. A quarter of the kinds stay off.
   void Kind(Nanos shortest, Nanos longest, RandomFault* kind) {
-    const bool wanted = draw_.Percent(75);
-    const std::uint32_t weight = draw_.Count(1, 5);
+    const bool wanted = draw_.PercentChance(75);
+    const std::uint32_t weight = draw_.CountBetween(1, 5);
     const Nanos low = draw_.Between(shortest, longest);
     const Nanos high = draw_.Between(low, longest);
     kind->weight = on_ && wanted ? weight : 0;
@@ -30,7 +30,8 @@ class Family {
   bool on_;
 };
 
-void DrawPace(std::uint64_t seed, bool beyond, RandomFaultsSpec* random) {
+void DrawFaultRateAndLimits(std::uint64_t seed, bool beyond,
+                            RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kRun, 1);
   random->from = kWarmUpTime;
   const Nanos low = draw.Between(1, 30) * 10 * kMillisecond;
@@ -40,10 +41,10 @@ void DrawPace(std::uint64_t seed, bool beyond, RandomFaultsSpec* random) {
   // Let random faults overlap the faults of the timeline. A system may
   // remove the combinations that it need not survive.
   random->at_most.with_timeline = false;
-  random->config = draw.Count(0, 40) * 10'000;
+  random->config = draw.CountBetween(0, 40) * 10'000;
 }
 
-void DrawProcess(std::uint64_t seed, RandomFaultsSpec* random) {
+void DrawProcessFaults(std::uint64_t seed, RandomFaultsSpec* random) {
   Family family(seed, SwarmGroup::kProcessFaults, 75);
   family.Kind(5 * kMillisecond, 1500 * kMillisecond, &random->crash);
   family.Kind(5 * kMillisecond, 1500 * kMillisecond, &random->power_loss);
@@ -54,11 +55,11 @@ void DrawProcess(std::uint64_t seed, RandomFaultsSpec* random) {
 
 void DrawOsCrashes(std::uint64_t seed, RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kProcessFaults, 1);
-  const bool on = draw.Percent(25);
+  const bool on = draw.PercentChance(25);
   random->os_crash.duration = {5 * kMillisecond,
                                draw.Between(1, 15) * 100 * kMillisecond};
-  random->os_crash.keep = draw.Count(0, 9) * 100'000;
-  random->os_crash.weight = on ? draw.Count(1, 5) : 0;
+  random->os_crash.keep = draw.CountBetween(0, 9) * 100'000;
+  random->os_crash.weight = on ? draw.CountBetween(1, 5) : 0;
 }
 
 void DrawNetworkFaults(std::uint64_t seed, RandomFaultsSpec* random) {
@@ -67,9 +68,9 @@ void DrawNetworkFaults(std::uint64_t seed, RandomFaultsSpec* random) {
   family.Kind(20 * kMillisecond, 1500 * kMillisecond, &random->link);
   Draw& draw = family.draw();
   random->link.delay = {0, draw.Between(1, 200) * kMillisecond, 0};
-  random->link.loss = draw.Count(0, 30) * 10'000;
-  random->link.duplicate = draw.Count(0, 30) * 10'000;
-  random->link.hold = draw.Count(0, 8) * 100'000;
+  random->link.loss = draw.CountBetween(0, 30) * 10'000;
+  random->link.duplicate = draw.CountBetween(0, 30) * 10'000;
+  random->link.hold = draw.CountBetween(0, 8) * 100'000;
 }
 
 void DrawClockFaults(std::uint64_t seed, bool beyond,
@@ -89,19 +90,19 @@ void DrawClockFaults(std::uint64_t seed, bool beyond,
 
 void DrawHangs(std::uint64_t seed, RandomFaultsSpec* random) {
   Draw draw(seed, SwarmGroup::kDiskFaults, 1);
-  const bool on = draw.Percent(15);
+  const bool on = draw.PercentChance(15);
   random->io_hang.duration = {100 * kMillisecond,
                               draw.Between(2, 30) * 100 * kMillisecond};
-  random->io_hang.weight = on ? draw.Count(1, 3) : 0;
+  random->io_hang.weight = on ? draw.CountBetween(1, 3) : 0;
 }
 
 // In some runs, I/O errors hit only changes of file names and directory syncs.
 // In some others, they hit only the write-back of the page cache.
-void DrawCallsThatFail(std::uint64_t seed, RandomIoError* error) {
+void DrawFailingIoCalls(std::uint64_t seed, RandomIoError* error) {
   Draw draw(seed, SwarmGroup::kDiskFaults, 2);
-  if (draw.Percent(20)) {
+  if (draw.PercentChance(20)) {
     error->on = IoCalls{.names = true};
-  } else if (draw.Percent(25)) {
+  } else if (draw.PercentChance(25)) {
     error->on = IoCalls{.write_back = true};
   }
 }
@@ -111,17 +112,17 @@ void DrawDiskFaults(std::uint64_t seed, RandomFaultsSpec* random) {
   family.Kind(50 * kMillisecond, 1 * kSecond, &random->slow_disk);
   family.Kind(20 * kMillisecond, 500 * kMillisecond, &random->io_error);
   family.Kind(50 * kMillisecond, 500 * kMillisecond, &random->disk_full);
-  random->slow_disk.factor = {2, family.draw().Count(2, 200)};
+  random->slow_disk.factor = {2, family.draw().CountBetween(2, 200)};
   DrawHangs(seed, random);
-  DrawCallsThatFail(seed, &random->io_error);
+  DrawFailingIoCalls(seed, &random->io_error);
 }
 
 }  // namespace
 
-RandomFaultsSpec DrawFamilies(std::uint64_t seed, bool beyond) {
+RandomFaultsSpec DrawRandomFaultFamilies(std::uint64_t seed, bool beyond) {
   RandomFaultsSpec random;
-  DrawPace(seed, beyond, &random);
-  DrawProcess(seed, &random);
+  DrawFaultRateAndLimits(seed, beyond, &random);
+  DrawProcessFaults(seed, &random);
   DrawOsCrashes(seed, &random);
   DrawNetworkFaults(seed, &random);
   DrawClockFaults(seed, beyond, &random);

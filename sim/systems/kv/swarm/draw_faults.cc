@@ -14,20 +14,21 @@
 namespace wringer::sim::swarm {
 namespace {
 
-// Called only with SwarmOptions::beyond, which allows damage to several disks.
+// Called only with SwarmOptions::beyond_tolerance, which allows damage to
+// several disks.
 void DrawRandomCorruption(std::uint64_t seed, RandomFaultsSpec* random) {
-  Draw draw(seed, SwarmGroup::kDamage, 101);
-  const bool on = draw.Percent(15);
-  random->lost_write.writes = {1, draw.Count(1, 6)};
-  random->lost_write.weight = on ? draw.Count(1, 3) : 0;
-  Draw others(seed, SwarmGroup::kDamage, 102);
-  const bool ignores = others.Percent(10);
-  const bool restores = others.Percent(10);
-  random->ignored_sync.weight = ignores ? others.Count(1, 3) : 0;
+  Draw draw(seed, SwarmGroup::kCorruptionFaults, 101);
+  const bool on = draw.PercentChance(15);
+  random->lost_write.writes = {1, draw.CountBetween(1, 6)};
+  random->lost_write.weight = on ? draw.CountBetween(1, 3) : 0;
+  Draw others(seed, SwarmGroup::kCorruptionFaults, 102);
+  const bool ignores = others.PercentChance(10);
+  const bool restores = others.PercentChance(10);
+  random->ignored_sync.weight = ignores ? others.CountBetween(1, 3) : 0;
   random->old_disk.weight = restores ? 1 : 0;
 }
 
-FaultSpec At(std::string id, FaultKind kind, NodeId node, Nanos at) {
+FaultSpec TimedFault(std::string id, FaultKind kind, NodeId node, Nanos at) {
   FaultSpec fault;
   fault.id = std::move(id);
   fault.kind = kind;
@@ -36,7 +37,7 @@ FaultSpec At(std::string id, FaultKind kind, NodeId node, Nanos at) {
   return fault;
 }
 
-NodeId OneNode(Draw* draw, const Scenario& s) {
+NodeId DrawNode(Draw* draw, const Scenario& s) {
   return NodeId(static_cast<std::uint32_t>(draw->Between(1, s.cluster.nodes)));
 }
 
@@ -44,11 +45,11 @@ NodeId OneNode(Draw* draw, const Scenario& s) {
 // which lacks the latest acknowledged writes. These runs also limit the number
 // of sessions, or connect the clients through a gateway.
 void MaybeRestoreOldDisk(std::uint64_t seed, FaultSpec* fault, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kDamage, 103);
-  const bool on = draw.Percent(40);
+  Draw draw(seed, SwarmGroup::kCorruptionFaults, 103);
+  const bool on = draw.PercentChance(40);
   const Nanos age = draw.Between(200, 2500) * kMillisecond;
-  const bool gateway = draw.Percent(50);
-  const std::uint32_t sessions = draw.Count(4, 12);
+  const bool gateway = draw.PercentChance(50);
+  const std::uint32_t sessions = draw.CountBetween(4, 12);
   if (!on) return;
   fault->id = "swarm-old-disk";
   fault->kind = FaultKind::kOldDisk;
@@ -62,16 +63,16 @@ void MaybeRestoreOldDisk(std::uint64_t seed, FaultSpec* fault, Scenario* s) {
 
 // Wipes the disk of one node, or damages some of its bytes.
 void DrawDiskCorruption(std::uint64_t seed, Scenario* s) {
-  Draw draw(seed, SwarmGroup::kDamage);
-  const bool on = draw.Percent(30);
-  const bool wipe = draw.Percent(50);
-  const NodeId node = OneNode(&draw, *s);
-  const Nanos first = draw.Moment(s->run.length * 3 / 4);
+  Draw draw(seed, SwarmGroup::kCorruptionFaults);
+  const bool on = draw.PercentChance(30);
+  const bool wipe = draw.PercentChance(50);
+  const NodeId node = DrawNode(&draw, *s);
+  const Nanos first = draw.FaultTime(s->run.length * 3 / 4);
   const Nanos down = draw.Between(10, 1000) * kMillisecond;
-  const std::uint32_t places = draw.Count(1, 4);
+  const std::uint32_t places = draw.CountBetween(1, 4);
   if (!on) return;
   if (wipe) {
-    FaultSpec fault = At("swarm-wipe", FaultKind::kWipe, node, first);
+    FaultSpec fault = TimedFault("swarm-wipe", FaultKind::kWipe, node, first);
     fault.duration = NanosRange{down, down};
     MaybeRestoreOldDisk(seed, &fault, s);
     s->faults.timeline.push_back(std::move(fault));
@@ -80,30 +81,30 @@ void DrawDiskCorruption(std::uint64_t seed, Scenario* s) {
   constexpr FileClass kFiles[] = {FileClass::kWal, FileClass::kWal,
                                   FileClass::kStorage, FileClass::kMeta};
   for (std::uint32_t i = 0; i < places; ++i) {
-    Draw bits(seed, SwarmGroup::kDamage, 1 + i);
+    Draw bits(seed, SwarmGroup::kCorruptionFaults, 1 + i);
     const Nanos at = bits.Between(first, s->run.length - 1);
-    FaultSpec fault =
-        At(absl::StrCat("swarm-rot-", i + 1), FaultKind::kBitRot, node, at);
+    FaultSpec fault = TimedFault(absl::StrCat("swarm-rot-", i + 1),
+                                 FaultKind::kBitRot, node, at);
     fault.files = bits.Of(kFiles);
-    const std::uint32_t count = bits.Count(1, 8);
+    const std::uint32_t count = bits.CountBetween(1, 8);
     fault.bits = {count, count};
     // Sometimes make the sector unreadable instead of flipping bits.
-    Draw kind(seed, SwarmGroup::kDamage, 110 + i);
-    if (kind.Percent(25)) {
+    Draw kind(seed, SwarmGroup::kCorruptionFaults, 110 + i);
+    if (kind.PercentChance(25)) {
       fault.kind = FaultKind::kBadSector;
       fault.bits = FaultSpec{}.bits;
     }
     s->faults.timeline.push_back(std::move(fault));
     // Usually restart the node, because it reads some files only at boot and
     // would not find the damage otherwise.
-    const bool soon = bits.Percent(60);
+    const bool soon = bits.PercentChance(60);
     const Nanos last =
         soon ? std::min(at + 300 * kMillisecond, s->run.length) : s->run.length;
     const Nanos crash_at = bits.Between(at, last - 1);
-    FaultSpec crash = At(absl::StrCat("swarm-reboot-", i + 1),
-                         FaultKind::kCrash, node, crash_at);
+    FaultSpec crash = TimedFault(absl::StrCat("swarm-reboot-", i + 1),
+                                 FaultKind::kCrash, node, crash_at);
     crash.duration = NanosRange{down / 4, down / 4};
-    if (bits.Percent(80)) s->faults.timeline.push_back(std::move(crash));
+    if (bits.PercentChance(80)) s->faults.timeline.push_back(std::move(crash));
   }
 }
 
@@ -111,23 +112,23 @@ void DrawDiskCorruption(std::uint64_t seed, Scenario* s) {
 // function also adds a later power loss, which empties the cache.
 void DrawLostWrites(std::uint64_t seed, Scenario* s) {
   constexpr std::uint64_t kStream = 100;
-  Draw draw(seed, SwarmGroup::kDamage, kStream);
-  const bool on = draw.Percent(12);
-  const Nanos at = draw.Moment(s->run.length / 2);
-  FaultSpec lost =
-      At("swarm-lost-write", FaultKind::kLostWrite, OneNode(&draw, *s), at);
+  Draw draw(seed, SwarmGroup::kCorruptionFaults, kStream);
+  const bool on = draw.PercentChance(12);
+  const Nanos at = draw.FaultTime(s->run.length / 2);
+  FaultSpec lost = TimedFault("swarm-lost-write", FaultKind::kLostWrite,
+                              DrawNode(&draw, *s), at);
   const Nanos length = draw.Between(50, 1200) * kMillisecond;
   lost.duration = NanosRange{length, length};
   constexpr FileClass kFiles[] = {FileClass::kWal, FileClass::kStorage,
                                   FileClass::kStorage, FileClass::kMeta};
   lost.files = draw.Of(kFiles);
-  lost.writes = draw.Count(0, 4);
-  lost.misdirected = draw.Percent(30);
+  lost.writes = draw.CountBetween(0, 4);
+  lost.misdirected = draw.PercentChance(30);
   // Leave time for more writes before the power loss. Recovery can detect a
   // lost write if it finds later ones.
   const Nanos after = length + draw.Between(50, 800) * kMillisecond;
-  FaultSpec unplugged = At("swarm-unplugged", FaultKind::kPowerLoss,
-                           lost.nodes.front().node, at + after);
+  FaultSpec unplugged = TimedFault("swarm-unplugged", FaultKind::kPowerLoss,
+                                   lost.nodes.front().node, at + after);
   const Nanos down = draw.Between(10, 500) * kMillisecond;
   unplugged.duration = NanosRange{down, down};
   if (!on || unplugged.trigger.at >= s->run.length) return;
@@ -138,11 +139,11 @@ void DrawLostWrites(std::uint64_t seed, Scenario* s) {
 // With probability 1/2, triggers `change` after a leader change instead of at a
 // fixed time.
 void TriggerAfterLeaderChange(Draw* draw, FaultSpec* change) {
-  const std::uint64_t count = draw->Count(1, 6);
+  const std::uint64_t count = draw->CountBetween(1, 6);
   const Nanos waits[] = {draw->Between(0, 3), draw->Between(0, 20),
                          draw->Between(0, 200)};
   const Nanos after = draw->Of(waits) * kMillisecond;
-  if (!draw->Percent(50)) return;
+  if (!draw->PercentChance(50)) return;
   change->trigger = {};
   change->trigger.kind = FaultTrigger::Kind::kEvent;
   change->trigger.event = FaultEvent::kLeaderChanged;
@@ -153,8 +154,8 @@ void TriggerAfterLeaderChange(Draw* draw, FaultSpec* change) {
 // With probability 1/2, adds a node failure in the middle of `change`. It most
 // often hits the leader, which carries out the change.
 void DrawFailureDuringChange(Draw* draw, const FaultSpec& change, Scenario* s) {
-  const bool on = draw->Percent(50);
-  FaultSpec fault = FailureAfter(draw, change.id, FactsOf(*s), *s);
+  const bool on = draw->PercentChance(50);
+  FaultSpec fault = FailureAfter(draw, change.id, DesignNemesisFacts(*s), *s);
   if (on) s->faults.timeline.push_back(std::move(fault));
 }
 
@@ -162,32 +163,34 @@ void DrawFailureDuringChange(Draw* draw, const FaultSpec& change, Scenario* s) {
 // end.
 void DrawMembership(std::uint64_t seed, Scenario* s) {
   Draw draw(seed, SwarmGroup::kMembership);
-  const bool on = draw.Percent(45);
-  const std::uint32_t rounds = draw.Count(1, 4);
+  const bool on = draw.PercentChance(45);
+  const std::uint32_t rounds = draw.CountBetween(1, 4);
   if (!on) return;
   for (std::uint32_t i = 0; i < rounds; ++i) {
     Draw round(seed, SwarmGroup::kMembership, 1 + i);
-    const NodeId node = OneNode(&round, *s);
-    const Nanos out = round.Moment(s->run.length * 2 / 3);
+    const NodeId node = DrawNode(&round, *s);
+    const Nanos out = round.FaultTime(s->run.length * 2 / 3);
     const Nanos back = out + round.Between(1, 1000) * kMillisecond;
-    FaultSpec leaves = At(absl::StrCat("swarm-leave-", i + 1),
-                          FaultKind::kMembership, node, out);
-    leaves.membership = round.Percent(75) ? MembershipAction::kRemove
-                                          : MembershipAction::kAddLearner;
+    FaultSpec leaves = TimedFault(absl::StrCat("swarm-leave-", i + 1),
+                                  FaultKind::kMembership, node, out);
+    leaves.membership_action = round.PercentChance(75)
+                                   ? MembershipAction::kRemove
+                                   : MembershipAction::kAddLearner;
     FaultSpec joins =
-        At(absl::StrCat("swarm-join-", i + 1), FaultKind::kMembership, node,
-           back < s->run.length ? back : s->run.length - 1);
-    joins.membership = MembershipAction::kAdd;
+        TimedFault(absl::StrCat("swarm-join-", i + 1), FaultKind::kMembership,
+                   node, back < s->run.length ? back : s->run.length - 1);
+    joins.membership_action = MembershipAction::kAdd;
     TriggerAfterLeaderChange(&round, &leaves);
     TriggerAfterLeaderChange(&round, &joins);
     DrawFailureDuringChange(&round, leaves, s);
     s->faults.timeline.push_back(std::move(leaves));
     s->faults.timeline.push_back(std::move(joins));
-    const Nanos at = round.Moment(s->run.length - 1);
-    FaultSpec moves = At(absl::StrCat("swarm-transfer-", i + 1),
-                         FaultKind::kMembership, OneNode(&round, *s), at);
-    moves.membership = MembershipAction::kTransferLeader;
-    if (!round.Percent(40)) continue;
+    const Nanos at = round.FaultTime(s->run.length - 1);
+    FaultSpec moves =
+        TimedFault(absl::StrCat("swarm-transfer-", i + 1),
+                   FaultKind::kMembership, DrawNode(&round, *s), at);
+    moves.membership_action = MembershipAction::kTransferLeader;
+    if (!round.PercentChance(40)) continue;
     DrawFailureDuringChange(&round, moves, s);
     s->faults.timeline.push_back(std::move(moves));
   }
@@ -199,18 +202,18 @@ void DrawMembership(std::uint64_t seed, Scenario* s) {
 void DrawJointChanges(std::uint64_t seed, Scenario* s) {
   constexpr std::uint64_t kStream = 100;
   Draw draw(seed, SwarmGroup::kMembership, kStream);
-  const bool on = draw.Percent(40);
-  const std::uint32_t rounds = draw.Count(1, 4);
+  const bool on = draw.PercentChance(40);
+  const std::uint32_t rounds = draw.CountBetween(1, 4);
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
     Draw round(seed, SwarmGroup::kMembership, kStream + i);
-    const Nanos at = round.Moment(s->run.length - 1);
-    FaultSpec some = At(absl::StrCat("swarm-voters-", i),
-                        FaultKind::kMembership, NodeId(1), at);
-    some.membership = MembershipAction::kSetVoters;
+    const Nanos at = round.FaultTime(s->run.length - 1);
+    FaultSpec some = TimedFault(absl::StrCat("swarm-voters-", i),
+                                FaultKind::kMembership, NodeId(1), at);
+    some.membership_action = MembershipAction::kSetVoters;
     some.nodes.clear();
-    const bool everybody = i > 1 && round.Percent(40);
+    const bool everybody = i > 1 && round.PercentChance(40);
     for (std::uint32_t n = 1; n <= s->cluster.nodes; ++n) {
-      const bool votes = round.Percent(60);
+      const bool votes = round.PercentChance(60);
       if (votes || everybody) some.nodes.push_back(Target::Node(NodeId(n)));
     }
     TriggerAfterLeaderChange(&round, &some);
@@ -225,8 +228,9 @@ void DrawJointChanges(std::uint64_t seed, Scenario* s) {
 // so it cannot give up its lease.
 void GrantAfterConfigFailover(Draw* draw, std::uint32_t round, FaultSpec* grant,
                               Scenario* s) {
-  FaultSpec fails = At(absl::StrCat("swarm-judge-", round), FaultKind::kCrash,
-                       NodeId(1), draw->Moment(s->run.length - 1));
+  FaultSpec fails =
+      TimedFault(absl::StrCat("swarm-judge-", round), FaultKind::kCrash,
+                 NodeId(1), draw->FaultTime(s->run.length - 1));
   fails.nodes = {Target::Of(Role::kConfigLeader)};
   const Nanos down = draw->Between(50, 1000) * kMillisecond;
   fails.duration = NanosRange{down, down};
@@ -253,15 +257,15 @@ void GrantAfterConfigFailover(Draw* draw, std::uint32_t round, FaultSpec* grant,
 void DrawGrants(std::uint64_t seed, Scenario* s) {
   constexpr std::uint64_t kStream = 200;
   Draw draw(seed, SwarmGroup::kMembership, kStream);
-  const bool on = draw.Percent(45);
-  const std::uint32_t rounds = draw.Count(1, 4);
+  const bool on = draw.PercentChance(45);
+  const std::uint32_t rounds = draw.CountBetween(1, 4);
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
     Draw round(seed, SwarmGroup::kMembership, kStream + i);
-    const Nanos at = round.Moment(s->run.length - 1);
-    FaultSpec grant = At(absl::StrCat("swarm-grant-", i), FaultKind::kConfig,
-                         OneNode(&round, *s), at);
+    const Nanos at = round.FaultTime(s->run.length - 1);
+    FaultSpec grant = TimedFault(absl::StrCat("swarm-grant-", i),
+                                 FaultKind::kConfig, DrawNode(&round, *s), at);
     TriggerAfterLeaderChange(&round, &grant);
-    if (round.Percent(50)) GrantAfterConfigFailover(&round, i, &grant, s);
+    if (round.PercentChance(50)) GrantAfterConfigFailover(&round, i, &grant, s);
     DrawFailureDuringChange(&round, grant, s);
     s->faults.timeline.push_back(std::move(grant));
   }
@@ -272,19 +276,20 @@ void DrawGrants(std::uint64_t seed, Scenario* s) {
 // faults too, so these designs would otherwise never be tested with damage.
 void KeepOnlyDiskCorruption(std::uint64_t seed, const FaultOrigins& origins,
                             Scenario* s) {
-  Draw draw(seed, SwarmGroup::kDamage, 105);
+  Draw draw(seed, SwarmGroup::kCorruptionFaults, 105);
   const Design& design = DesignOf(*s);
   Scenario fitted = *s;
-  design.Fit(&fitted);
-  if (!draw.Percent(50) || !SyncsBeforeAck(Kv(*s).wal) ||
+  design.AdaptScenario(&fitted);
+  if (!draw.PercentChance(50) || !SyncsBeforeAck(Kv(*s).wal) ||
       !design.MayHaveSingleCopy(fitted, /*others=*/true) ||
       design.MayHaveSingleCopy(fitted, /*others=*/false)) {
     return;
   }
   std::vector<FaultSpec> damage = s->faults.timeline;
   std::erase_if(damage, [&](const FaultSpec& fault) {
-    const Origin origin = origins.Of(fault);
-    return origin != Origin::kDamage && origin != Origin::kLostWrites;
+    const FaultOrigin origin = origins.OriginOf(fault);
+    return origin != FaultOrigin::kDiskDamage &&
+           origin != FaultOrigin::kLostWrites;
   });
   if (damage.empty()) return;
   DisableRandomFaults(s);
@@ -293,25 +298,28 @@ void KeepOnlyDiskCorruption(std::uint64_t seed, const FaultOrigins& origins,
 
 }  // namespace
 
-NemesisFacts FactsOf(const Scenario& s) {
+NemesisFacts DesignNemesisFacts(const Scenario& s) {
   const Design& design = DesignOf(s);
   // The failover time, and an attempt of a client at each silent node.
   const Nanos attempt = s.workload.timeout + s.workload.backoff.high;
   const Nanos failover =
       std::max(design.FailoverTime(s, /*stalls=*/true), 2 * kSecond);
-  return {.has_leader = design.facts().has_leader,
-          .leader_changes = design.facts().leader_changes,
-          .several_groups = Kv(s.cluster).groups > 1,
-          .tolerates_bad_hardware = true,
-          .tolerates_one_way_links = design.WithstandsOneWayLinks(s),
-          .long_fault = (failover + 3 * attempt) * 3 / 2 + 2 * kSecond};
+  return {
+      .has_leader = design.facts().has_leader,
+      .has_failover = design.facts().leader_changes,
+      .has_multiple_groups = Kv(s.cluster).groups > 1,
+      .tolerates_bad_hardware = true,
+      .tolerates_one_way_links = design.WithstandsOneWayLinks(s),
+      .long_fault_duration = (failover + 3 * attempt) * 3 / 2 + 2 * kSecond};
 }
 
 FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
                         const Feature& feature, Scenario* scenario) {
-  const NemesisFacts facts = FactsOf(*scenario);
-  scenario->faults.random = DrawFamilies(seed, options.beyond);
-  if (options.beyond) DrawRandomCorruption(seed, &*scenario->faults.random);
+  const NemesisFacts facts = DesignNemesisFacts(*scenario);
+  scenario->faults.random =
+      DrawRandomFaultFamilies(seed, options.beyond_tolerance);
+  if (options.beyond_tolerance)
+    DrawRandomCorruption(seed, &*scenario->faults.random);
   FaultOrigins origins;
   // The user may have chosen a model or a cluster that lacks the feature.
   if (feature.stage_faults != nullptr && scenario->cluster.nodes >= 3 &&
@@ -319,10 +327,10 @@ FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
     feature.stage_faults(seed, scenario);
     return origins;
   }
-  origins.Track(Origin::kDamage, *scenario,
+  origins.Track(FaultOrigin::kDiskDamage, *scenario,
                 [&] { DrawDiskCorruption(seed, scenario); });
-  if (options.beyond) {
-    origins.Track(Origin::kLostWrites, *scenario,
+  if (options.beyond_tolerance) {
+    origins.Track(FaultOrigin::kLostWrites, *scenario,
                   [&] { DrawLostWrites(seed, scenario); });
   }
   DrawMembership(seed, scenario);

@@ -13,17 +13,17 @@ namespace wringer::sim::swarm {
 namespace {
 
 // Random streams of this file, numbered after those of draw_faults.cc.
-constexpr std::uint64_t kCommands = 300;
-constexpr std::uint64_t kFailures = 400;
-constexpr std::uint64_t kVoters = 500;
+constexpr std::uint64_t kCommandStream = 300;
+constexpr std::uint64_t kFailureStream = 400;
+constexpr std::uint64_t kVoterStream = 500;
 constexpr std::uint64_t kLongNodeFailureStream = 600;
 
-std::string KeyOf(Draw* draw, const Scenario& s) {
+std::string DrawKey(Draw* draw, const Scenario& s) {
   return absl::StrCat(
       "k", draw->Between(0, std::int64_t(s.workload.keys.count) - 1));
 }
 
-FaultSpec CommandOf(Draw* draw, std::uint32_t round, const Scenario& s) {
+FaultSpec DrawShardCommand(Draw* draw, std::uint32_t round, const Scenario& s) {
   constexpr FaultKind kKinds[] = {
       FaultKind::kSplitShard, FaultKind::kSplitShard, FaultKind::kMoveShard,
       FaultKind::kMoveShard,  FaultKind::kMoveShard,  FaultKind::kMoveShard,
@@ -31,25 +31,25 @@ FaultSpec CommandOf(Draw* draw, std::uint32_t round, const Scenario& s) {
   FaultSpec command;
   command.id = absl::StrCat("swarm-shard-", round);
   command.kind = draw->Of(kKinds);
-  command.trigger.at = draw->Moment(s.run.length - 1);
-  command.key = KeyOf(draw, s);
-  const std::uint32_t group = draw->Count(2, Kv(s.cluster).groups + 1);
+  command.trigger.at = draw->FaultTime(s.run.length - 1);
+  command.key = DrawKey(draw, s);
+  const std::uint32_t group = draw->CountBetween(2, Kv(s.cluster).groups + 1);
   if (command.kind == FaultKind::kMoveShard) command.group = group;
   return command;
 }
 
 // Changes the voters of one group to all nodes except a few. Leaves out at most
 // `copies` - 2 nodes, so that two of the group's `copies` nodes still vote.
-FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
+FaultSpec DrawVoterChange(Draw* draw, std::uint32_t round, const Scenario& s) {
   FaultSpec change;
   change.id = absl::StrCat("swarm-group-voters-", round);
   change.kind = FaultKind::kMembership;
-  change.membership = MembershipAction::kSetVoters;
-  change.trigger.at = draw->Moment(s.run.length - 1);
-  change.group = draw->Count(1, Kv(s.cluster).groups + 1);
+  change.membership_action = MembershipAction::kSetVoters;
+  change.trigger.at = draw->FaultTime(s.run.length - 1);
+  change.group = draw->CountBetween(1, Kv(s.cluster).groups + 1);
   const std::uint32_t most = std::max(Kv(s.cluster).copies, 3U) - 2;
-  const std::uint32_t without = draw->Count(0, most);
-  const std::uint32_t first = draw->Count(0, s.cluster.nodes - 1);
+  const std::uint32_t without = draw->CountBetween(0, most);
+  const std::uint32_t first = draw->CountBetween(0, s.cluster.nodes - 1);
   for (std::uint32_t i = 0; i < s.cluster.nodes; ++i) {
     const std::uint32_t place = (i + s.cluster.nodes - first) % s.cluster.nodes;
     if (place < without) continue;
@@ -65,20 +65,21 @@ FaultSpec VotersOfGroup(Draw* draw, std::uint32_t round, const Scenario& s) {
 }
 
 // A node fails when a replica stops serving a range, or starts to own one.
-FaultSpec FailureInMove(Draw* draw, std::uint32_t round, const Scenario& s) {
+FaultSpec DrawFailureDuringMove(Draw* draw, std::uint32_t round,
+                                const Scenario& s) {
   constexpr FaultKind kKinds[] = {FaultKind::kCrash, FaultKind::kPowerLoss,
                                   FaultKind::kPause};
   FaultSpec fault;
   fault.id = absl::StrCat(kTriggeredFaultPrefix, "move-", round);
   fault.kind = draw->Of(kKinds);
   fault.trigger.kind = FaultTrigger::Kind::kEvent;
-  fault.trigger.event =
-      draw->Percent(60) ? FaultEvent::kShardFrozen : FaultEvent::kShardGranted;
-  fault.trigger.count = draw->Count(1, Kv(s.cluster).copies);
+  fault.trigger.event = draw->PercentChance(60) ? FaultEvent::kShardFrozen
+                                                : FaultEvent::kShardGranted;
+  fault.trigger.count = draw->CountBetween(1, Kv(s.cluster).copies);
   fault.trigger.after = draw->Between(0, 10) * kMillisecond;
-  const NodeId node(draw->Count(1, s.cluster.nodes));
-  fault.nodes = {draw->Percent(50) ? Target::Of(Role::kLeader)
-                                   : Target::Node(node)};
+  const NodeId node(draw->CountBetween(1, s.cluster.nodes));
+  fault.nodes = {draw->PercentChance(50) ? Target::Of(Role::kLeader)
+                                         : Target::Node(node)};
   const Nanos down = draw->Between(10, 1000) * kMillisecond;
   fault.duration = NanosRange{down, down};
   return fault;
@@ -91,8 +92,8 @@ FaultSpec LongNodeFailure(Draw* draw, std::uint32_t round, const Scenario& s) {
   FaultSpec fault;
   fault.id = absl::StrCat(kTriggeredFaultPrefix, "absent-", round);
   fault.kind = draw->Of(kKinds);
-  fault.trigger.at = draw->Moment(s.run.length / 2);
-  fault.nodes = {Target::Node(NodeId(draw->Count(1, s.cluster.nodes)))};
+  fault.trigger.at = draw->FaultTime(s.run.length / 2);
+  fault.nodes = {Target::Node(NodeId(draw->CountBetween(1, s.cluster.nodes)))};
   const Nanos away = Kv(s.cluster).balancer.replace_after +
                      draw->Between(2, 15) * 100 * kMillisecond;
   fault.duration = NanosRange{away, away};
@@ -103,8 +104,8 @@ FaultSpec LongNodeFailure(Draw* draw, std::uint32_t round, const Scenario& s) {
 void DrawLongNodeFailures(std::uint64_t seed, Scenario* s) {
   if (!shard::ReplacesDeadNodes(Kv(s->cluster).balancer)) return;
   Draw draw(seed, SwarmGroup::kTriggeredFaults, kLongNodeFailureStream);
-  const bool on = draw.Percent(90);
-  const std::uint32_t rounds = draw.Count(1, 3);
+  const bool on = draw.PercentChance(90);
+  const std::uint32_t rounds = draw.CountBetween(1, 3);
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
     Draw round(seed, SwarmGroup::kTriggeredFaults, kLongNodeFailureStream + i);
     s->faults.timeline.push_back(LongNodeFailure(&round, i, *s));
@@ -116,23 +117,23 @@ void DrawLongNodeFailures(std::uint64_t seed, Scenario* s) {
 void DrawGroups(std::uint64_t seed, std::uint32_t percent,
                 ClusterSpec* cluster) {
   Draw draw(seed, SwarmGroup::kCluster, 2);
-  const bool on = draw.Percent(percent);
-  const std::uint32_t groups = draw.Count(2, 4);
+  const bool on = draw.PercentChance(percent);
+  const std::uint32_t groups = draw.CountBetween(2, 4);
   constexpr std::uint32_t kCopies[] = {3, 3, 3, 4, 5};
   const std::uint32_t copies = draw.Of(kCopies);
-  const std::uint32_t some = draw.Count(1, 6);
-  const std::uint32_t shards = draw.Percent(60) ? 0 : some;
-  shard::BalancerOptions balancer{.on = draw.Percent(30)};
+  const std::uint32_t some = draw.CountBetween(1, 6);
+  const std::uint32_t shards = draw.PercentChance(60) ? 0 : some;
+  shard::BalancerOptions balancer{.on = draw.PercentChance(30)};
   balancer.every = draw.Between(1, 10) * 100 * kMillisecond;
   balancer.rest = draw.Between(0, 20) * 100 * kMillisecond;
   balancer.split_above = draw.PowerOfTwoMultiple(1 * kKiB, 64 * kKiB);
-  balancer.hot = draw.Count(10, 300);
+  balancer.hot = draw.CountBetween(10, 300);
   const Nanos silence = draw.Between(2, 12) * 100 * kMillisecond;
   // The balancer replaces a node that is silent for replace_after. Many faults
   // last longer than this, so some nodes return after they were replaced.
-  balancer.replace_after = draw.Percent(60) ? silence : 0;
+  balancer.replace_after = draw.PercentChance(60) ? silence : 0;
   Kv(*cluster).balancer = balancer;
-  const bool hashed = draw.Percent(35);
+  const bool hashed = draw.PercentChance(35);
   if (!on) return;
   Kv(*cluster).groups = groups;
   Kv(*cluster).copies = copies;
@@ -178,20 +179,21 @@ void StageShardMoves(std::uint64_t seed, Scenario* s) {
   if (groups == 1) return;
   DrawTransactions(seed, /*percent=*/60, &s->workload);
   ExtendRun(std::max(s->run.length, 8 * kSecond), s);  // moves may be slow
-  Draw draw = StageDraw(seed);
-  std::string key = KeyOf(&draw, *s);
-  const std::uint32_t moves = draw.Count(2, 4);
+  Draw draw = DrawForStagedFaults(seed);
+  std::string key = DrawKey(&draw, *s);
+  const std::uint32_t moves = draw.CountBetween(2, 4);
   for (std::uint32_t i = 1; i <= moves; ++i) {
     FaultSpec move;
     move.id = absl::StrCat("swarm-shard-", i);
     move.kind = FaultKind::kMoveShard;
     move.trigger.at = s->run.length * i / (moves + 2);
-    if (draw.Percent(30)) key = KeyOf(&draw, *s);
+    if (draw.PercentChance(30)) key = DrawKey(&draw, *s);
     move.key = key;
     move.group = 2 + i % groups;  // group 1 is the directory
-    FaultSpec failure = FailureInMove(&draw, i, *s);
+    FaultSpec failure = DrawFailureDuringMove(&draw, i, *s);
     failure.trigger.from = move.trigger.at;
-    if (draw.Percent(60)) failure.nodes = {Target::Of(Role::kSame)};
+    if (draw.PercentChance(60))
+      failure.nodes = {Target::Of(Role::kTriggerNode)};
     s->faults.timeline.push_back(std::move(move));
     s->faults.timeline.push_back(std::move(failure));
   }
@@ -203,25 +205,25 @@ void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins) {
   // cross-group transactions.
   DrawTransactions(seed, /*percent=*/60, &scenario->workload);
   std::vector<FaultSpec>& timeline = scenario->faults.timeline;
-  Draw draw(seed, SwarmGroup::kMembership, kCommands);
-  const bool on = draw.Percent(85);
-  const std::uint32_t commands = draw.Count(1, 8);
+  Draw draw(seed, SwarmGroup::kMembership, kCommandStream);
+  const bool on = draw.PercentChance(85);
+  const std::uint32_t commands = draw.CountBetween(1, 8);
   for (std::uint32_t i = 1; on && i <= commands; ++i) {
-    Draw round(seed, SwarmGroup::kMembership, kCommands + i);
-    timeline.push_back(CommandOf(&round, i, *scenario));
+    Draw round(seed, SwarmGroup::kMembership, kCommandStream + i);
+    timeline.push_back(DrawShardCommand(&round, i, *scenario));
   }
-  const std::uint32_t failures = draw.Count(0, 3);
+  const std::uint32_t failures = draw.CountBetween(0, 3);
   for (std::uint32_t i = 1; on && i <= failures; ++i) {
-    Draw round(seed, SwarmGroup::kTriggeredFaults, kFailures + i);
-    timeline.push_back(FailureInMove(&round, i, *scenario));
+    Draw round(seed, SwarmGroup::kTriggeredFaults, kFailureStream + i);
+    timeline.push_back(DrawFailureDuringMove(&round, i, *scenario));
   }
   // Drawn last, so that this draw does not change the other faults of a seed.
-  const std::uint32_t changes = draw.Count(0, 3);
+  const std::uint32_t changes = draw.CountBetween(0, 3);
   for (std::uint32_t i = 1; on && i <= changes; ++i) {
-    Draw round(seed, SwarmGroup::kMembership, kVoters + i);
-    timeline.push_back(VotersOfGroup(&round, i, *scenario));
+    Draw round(seed, SwarmGroup::kMembership, kVoterStream + i);
+    timeline.push_back(DrawVoterChange(&round, i, *scenario));
   }
-  origins->Track(Origin::kLongNodeFailure, *scenario,
+  origins->Track(FaultOrigin::kLongNodeFailure, *scenario,
                  [&] { DrawLongNodeFailures(seed, scenario); });
 }
 

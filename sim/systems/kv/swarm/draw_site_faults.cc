@@ -8,27 +8,28 @@
 namespace wringer::sim::swarm {
 namespace {
 
-FaultSpec OnSameNode(std::string id, FaultKind kind, Nanos length) {
+FaultSpec FaultOnTriggerNode(std::string id, FaultKind kind, Nanos length) {
   FaultSpec fault;
   fault.id = std::move(id);
   fault.kind = kind;
-  fault.nodes = {Target::Of(Role::kSame)};
+  fault.nodes = {Target::Of(Role::kTriggerNode)};
   fault.duration = NanosRange{length, length};
   return fault;
 }
 
-Nanos DownTime(Draw* draw, const Scenario& s) {
+Nanos DrawDowntime(Draw* draw, const Scenario& s) {
   return draw->LogUniform(20 * kMillisecond, s.run.length / 6);
 }
 
 // Replicas often hide what a single node loses, so all of them may die.
 FaultSpec DrawCrash(Draw* draw, std::string id, FaultKind kind,
                     const Scenario& s) {
-  FaultSpec fault = OnSameNode(std::move(id), kind, DownTime(draw, s));
-  if (draw->Percent(40)) fault.nodes = {Target::Of(Role::kAll)};
-  if (kind == FaultKind::kPowerLoss && draw->Percent(65)) fault.keep = 0;
+  FaultSpec fault =
+      FaultOnTriggerNode(std::move(id), kind, DrawDowntime(draw, s));
+  if (draw->PercentChance(40)) fault.nodes = {Target::Of(Role::kAll)};
+  if (kind == FaultKind::kPowerLoss && draw->PercentChance(65)) fault.keep = 0;
   // Meanwhile the other fibers may respond, as if the call were done.
-  if (draw->Percent(80))
+  if (draw->PercentChance(80))
     fault.trigger.after =
         draw->LogUniform(5 * kMillisecond, 200 * kMillisecond);
   return fault;
@@ -38,24 +39,24 @@ FaultSpec DrawCrash(Draw* draw, std::string id, FaultKind kind,
 // crash shows the opposite mistake: a change whose sync has failed is still
 // there. The death comes either before a later call can repair the damage, or
 // long after the error, when the node may have tried again.
-std::vector<FaultSpec> IoError(Draw* draw, const std::string& id,
-                               const Scenario& s) {
+std::vector<FaultSpec> DrawIoErrorFaults(Draw* draw, const std::string& id,
+                                         const Scenario& s) {
   constexpr Nanos kErrorLength = 100 * kMillisecond;
-  const bool soon = draw->Percent(60);
+  const bool soon = draw->PercentChance(60);
   const Nanos delay = soon ? draw->LogUniform(5 * kMillisecond, kErrorLength)
                            : draw->Between(s.run.length / 8, s.run.length / 2);
-  FaultSpec error = OnSameNode(id, FaultKind::kIoError, kErrorLength);
+  FaultSpec error = FaultOnTriggerNode(id, FaultKind::kIoError, kErrorLength);
   error.on = {.sync = true, .names = true};
-  const bool power = draw->Percent(65);
-  FaultSpec death = OnSameNode(
+  const bool power = draw->PercentChance(65);
+  FaultSpec death = FaultOnTriggerNode(
       id + (power ? "-power" : "-crash"),
-      power ? FaultKind::kPowerLoss : FaultKind::kCrash, DownTime(draw, s));
-  if (power && draw->Percent(65)) death.keep = 0;
+      power ? FaultKind::kPowerLoss : FaultKind::kCrash, DrawDowntime(draw, s));
+  if (power && draw->PercentChance(65)) death.keep = 0;
   TriggerAfter(error, FaultTrigger::Kind::kFault, delay, &death);
-  if (soon || s.workload.clients == 0 || draw->Percent(40))
+  if (soon || s.workload.clients == 0 || draw->PercentChance(40))
     return {error, death};
   // Further requests would write the lost pages again.
-  FaultSpec idle = OnSameNode(id + "-idle", FaultKind::kPause, delay);
+  FaultSpec idle = FaultOnTriggerNode(id + "-idle", FaultKind::kPause, delay);
   idle.nodes = {Target::Of(Role::kClients)};
   TriggerAfter(error, FaultTrigger::Kind::kFault, 0, &idle);
   return {error, idle, death};
@@ -68,14 +69,15 @@ void AddLaterCrash(Draw* draw, const Scenario& s,
                    std::vector<FaultSpec>* faults) {
   const FaultSpec first = faults->back();
   const bool stall = first.kind == FaultKind::kStall;
-  if ((first.kind != FaultKind::kCrash && !stall) || draw->Percent(50)) return;
-  FaultSpec& death = faults->emplace_back(OnSameNode(
+  if ((first.kind != FaultKind::kCrash && !stall) || draw->PercentChance(50))
+    return;
+  FaultSpec& death = faults->emplace_back(FaultOnTriggerNode(
       first.id + "-later", stall ? FaultKind::kCrash : FaultKind::kPowerLoss,
-      DownTime(draw, s)));
+      DrawDowntime(draw, s)));
   death.nodes = first.nodes;
   if (!stall) death.keep = 0;
   const Nanos earliest = s.run.length / (stall ? 300 : 30);
-  TriggerAfter(first, FaultTrigger::Kind::kEnd,
+  TriggerAfter(first, FaultTrigger::Kind::kFaultEnd,
                draw->LogUniform(earliest, s.run.length / 4), &death);
 }
 
@@ -86,10 +88,10 @@ std::vector<FaultSpec> DrawFaultAtSync(Draw* draw, const std::string& id,
                                        const Scenario& s) {
   std::vector<FaultSpec> faults;
   if (kind == FaultKind::kStall) {
-    faults = {OnSameNode(id, kind,
-                         draw->LogUniform(5 * kMillisecond, s.run.length / 3))};
+    faults = {FaultOnTriggerNode(
+        id, kind, draw->LogUniform(5 * kMillisecond, s.run.length / 3))};
   } else if (kind == FaultKind::kIoError) {
-    faults = IoError(draw, id, s);
+    faults = DrawIoErrorFaults(draw, id, s);
   } else {
     faults = {DrawCrash(draw, id, kind, s)};
   }
@@ -98,7 +100,7 @@ std::vector<FaultSpec> DrawFaultAtSync(Draw* draw, const std::string& id,
   trigger.text = "fsync";
   trigger.from = from;
   // The later draws of recorded seeds depend on this one being made.
-  trigger.count = draw->Count(1, 1);
+  trigger.count = draw->CountBetween(1, 1);
   AddLaterCrash(draw, s, &faults);
   return faults;
 }

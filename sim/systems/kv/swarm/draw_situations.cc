@@ -65,24 +65,24 @@ namespace wringer::sim::swarm {
 namespace {
 
 void AddLateResponses(Draw draw, Scenario* s) {
-  FaultSpec late =
-      Fault("late", FaultKind::kLink, draw.Between(20, 300) * kMillisecond);
-  late.trigger.at = draw.Moment(s->run.length / 2);
+  FaultSpec late = FaultWithDuration("late", FaultKind::kLink,
+                                     draw.Between(20, 300) * kMillisecond);
+  late.trigger.at = draw.FaultTime(s->run.length / 2);
   late.link.from = {Target::Of(Role::kOthers)};
   late.link.to = {Target::Of(Role::kLeader)};
   const Nanos delay = draw.Between(800, 2500) * kMillisecond;
   late.link.delay = {delay, delay + 500 * kMillisecond, 0};
   // Pause the leader for so long that its followers time out and replace it.
-  FaultSpec deposed = Fault("late-deposed", FaultKind::kPause,
-                            draw.Between(500, 1200) * kMillisecond);
+  FaultSpec deposed = FaultWithDuration("late-deposed", FaultKind::kPause,
+                                        draw.Between(500, 1200) * kMillisecond);
   deposed.nodes = {Target::Of(Role::kLeader)};
-  TriggerAfter(late, FaultTrigger::Kind::kEnd, 0, &deposed);
-  const bool raft = DesignOf(*s).facts().votes;
-  FaultSpec back =
-      Instant("late-back", raft ? FaultKind::kMembership : FaultKind::kConfig);
-  if (raft) back.membership = MembershipAction::kTransferLeader;
+  TriggerAfter(late, FaultTrigger::Kind::kFaultEnd, 0, &deposed);
+  const bool raft = DesignOf(*s).facts().has_elections;
+  FaultSpec back = InstantFault(
+      "late-back", raft ? FaultKind::kMembership : FaultKind::kConfig);
+  if (raft) back.membership_action = MembershipAction::kTransferLeader;
   back.nodes = {Target::Of(Role::kOldLeader)};
-  TriggerAfter(deposed, FaultTrigger::Kind::kEnd,
+  TriggerAfter(deposed, FaultTrigger::Kind::kFaultEnd,
                draw.Between(20, 200) * kMillisecond, &back);
   for (FaultSpec* fault : {&late, &deposed, &back}) {
     s->faults.timeline.push_back(std::move(*fault));
@@ -90,44 +90,46 @@ void AddLateResponses(Draw draw, Scenario* s) {
 }
 
 void DrawLateResponses(Draw draw, Scenario* s) {
-  if (!draw.Percent(25) || !DesignOf(*s).facts().leader_changes) return;
+  if (!draw.PercentChance(25) || !DesignOf(*s).facts().leader_changes) return;
   AddLateResponses(draw, s);
 }
 
 void DrawClientPauses(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(30);
-  const std::uint32_t count = draw.Count(1, 3);
+  const bool on = draw.PercentChance(30);
+  const std::uint32_t count = draw.CountBetween(1, 3);
   for (std::uint32_t i = 1; on && i <= count; ++i) {
-    FaultSpec pause = Fault(absl::StrCat("client-", i), FaultKind::kPause,
-                            draw.Between(1000, 4000) * kMillisecond);
-    const std::uint32_t client = draw.Count(1, s->workload.clients);
+    FaultSpec pause =
+        FaultWithDuration(absl::StrCat("client-", i), FaultKind::kPause,
+                          draw.Between(1000, 4000) * kMillisecond);
+    const std::uint32_t client = draw.CountBetween(1, s->workload.clients);
     pause.nodes = {Target::Node(NodeId(kClientNodeBase + client))};
-    pause.trigger.at = draw.Moment(s->run.length - 1);
+    pause.trigger.at = draw.FaultTime(s->run.length - 1);
     s->faults.timeline.push_back(std::move(pause));
   }
 }
 
 void DrawQuietPhase(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15);
-  FaultSpec quiet =
-      Fault("quiet", FaultKind::kPause, draw.Between(500, 2500) * kMillisecond);
+  const bool on = draw.PercentChance(15);
+  FaultSpec quiet = FaultWithDuration("quiet", FaultKind::kPause,
+                                      draw.Between(500, 2500) * kMillisecond);
   quiet.nodes = {Target::Of(Role::kClients)};
-  quiet.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  quiet.trigger.at = draw.FaultTime(s->run.length * 2 / 3);
   if (on) s->faults.timeline.push_back(std::move(quiet));
 }
 
 void DrawBridgeRestart(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15);
-  const auto bridge = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  FaultSpec cut = Fault("bridge", FaultKind::kPartition,
-                        draw.Between(600, 2000) * kMillisecond);
+  const bool on = draw.PercentChance(15);
+  const auto bridge =
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
+  FaultSpec cut = FaultWithDuration("bridge", FaultKind::kPartition,
+                                    draw.Between(600, 2000) * kMillisecond);
   cut.partition.shape = PartitionShape::kBridge;
   cut.partition.bridge = bridge;
-  cut.trigger.at = draw.Moment(s->run.length * 3 / 4);
+  cut.trigger.at = draw.FaultTime(s->run.length * 3 / 4);
   const Nanos down = draw.Between(5, 300) * kMillisecond;
-  FaultSpec restart =
-      Fault("bridge-restart",
-            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
+  FaultSpec restart = FaultWithDuration(
+      "bridge-restart",
+      draw.PercentChance(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
   restart.nodes = {bridge};
   TriggerAfter(cut, FaultTrigger::Kind::kFault,
                draw.Between(20, 400) * kMillisecond, &restart);
@@ -137,28 +139,29 @@ void DrawBridgeRestart(Draw draw, Scenario* s) {
 }
 
 void DrawUpgrade(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15);
+  const bool on = draw.PercentChance(15);
   if (!on || !DesignOf(*s).facts().has_log) return;
   Kv(s->cluster).upgrade = true;
   s->workload.newest = true;
 }
 
 void DrawRollingFailures(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15) || Kv(s->cluster).upgrade;
-  const std::uint32_t count = draw.Count(2, 2 * s->cluster.nodes);
-  const std::uint32_t first = draw.Count(0, s->cluster.nodes - 1);
+  const bool on = draw.PercentChance(15) || Kv(s->cluster).upgrade;
+  const std::uint32_t count = draw.CountBetween(2, 2 * s->cluster.nodes);
+  const std::uint32_t first = draw.CountBetween(0, s->cluster.nodes - 1);
   FaultSpec last;
   for (std::uint32_t i = 0; on && i < count; ++i) {
     const Nanos down = draw.Between(20, 500) * kMillisecond;
-    FaultSpec falls = Fault(
+    FaultSpec falls = FaultWithDuration(
         absl::StrCat("rolling-", i + 1),
-        draw.Percent(60) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
+        draw.PercentChance(60) ? FaultKind::kCrash : FaultKind::kPowerLoss,
+        down);
     falls.nodes = {Target::Node(NodeId(1 + (first + i) % s->cluster.nodes))};
     const Nanos after = draw.Between(0, 60) * kMillisecond;
     if (i == 0) {
-      falls.trigger.at = draw.Moment(s->run.length / 2);
+      falls.trigger.at = draw.FaultTime(s->run.length / 2);
     } else {
-      TriggerAfter(last, FaultTrigger::Kind::kEnd, after, &falls);
+      TriggerAfter(last, FaultTrigger::Kind::kFaultEnd, after, &falls);
     }
     last = falls;
     s->faults.timeline.push_back(std::move(falls));
@@ -166,16 +169,19 @@ void DrawRollingFailures(Draw draw, Scenario* s) {
 }
 
 void DrawSlowWork(Draw draw, Scenario* s) {
-  const std::uint32_t count = draw.Count(1, 3);
+  const std::uint32_t count = draw.CountBetween(1, 3);
   for (std::uint32_t i = 1; HasLargeState(s->workload) && i <= count; ++i) {
-    const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-    FaultSpec slow = Fault(absl::StrCat("slow-", i), FaultKind::kSlowDisk,
-                           draw.Between(500, 2000) * kMillisecond);
+    const auto node =
+        Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
+    FaultSpec slow =
+        FaultWithDuration(absl::StrCat("slow-", i), FaultKind::kSlowDisk,
+                          draw.Between(500, 2000) * kMillisecond);
     slow.nodes = {node};
-    slow.factor = draw.Count(50, 400);
-    slow.trigger.at = draw.Moment(s->run.length * 3 / 4);
-    FaultSpec dies = Fault(absl::StrCat("slow-dies-", i), FaultKind::kCrash,
-                           draw.Between(5, 300) * kMillisecond);
+    slow.factor = draw.CountBetween(50, 400);
+    slow.trigger.at = draw.FaultTime(s->run.length * 3 / 4);
+    FaultSpec dies =
+        FaultWithDuration(absl::StrCat("slow-dies-", i), FaultKind::kCrash,
+                          draw.Between(5, 300) * kMillisecond);
     dies.nodes = {node};
     TriggerAfter(slow, FaultTrigger::Kind::kFault,
                  draw.Between(50, 500) * kMillisecond, &dies);
@@ -185,72 +191,75 @@ void DrawSlowWork(Draw draw, Scenario* s) {
 }
 
 void DrawSlowCpu(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(10);
-  FaultSpec hot =
-      Fault("hot", FaultKind::kSlowCpu, draw.Between(200, 2000) * kMillisecond);
-  const NodeId node(draw.Count(1, s->cluster.nodes));
-  const bool leader = draw.Percent(50) && DesignOf(*s).facts().has_leader;
+  const bool on = draw.PercentChance(10);
+  FaultSpec hot = FaultWithDuration("hot", FaultKind::kSlowCpu,
+                                    draw.Between(200, 2000) * kMillisecond);
+  const NodeId node(draw.CountBetween(1, s->cluster.nodes));
+  const bool leader = draw.PercentChance(50) && DesignOf(*s).facts().has_leader;
   hot.nodes = {leader ? Target::Of(Role::kLeader) : Target::Node(node)};
-  hot.factor = draw.Count(20, 1000);
-  hot.trigger.at = draw.Moment(s->run.length * 3 / 4);
+  hot.factor = draw.CountBetween(20, 1000);
+  hot.trigger.at = draw.FaultTime(s->run.length * 3 / 4);
   if (on) s->faults.timeline.push_back(std::move(hot));
 }
 
 void DrawSuspectedNodeRestart(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(50);
+  const bool on = draw.PercentChance(50);
   const DetectorOptions& detector = Kv(*s).replication.detector;
-  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  FaultSpec still = Fault("suspect", FaultKind::kPause,
-                          detector.timeout * draw.Between(2, 6) / 4);
+  const auto node =
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
+  FaultSpec still = FaultWithDuration(
+      "suspect", FaultKind::kPause, detector.timeout * draw.Between(2, 6) / 4);
   still.nodes = {node};
   still.trigger.kind = FaultTrigger::Kind::kEvent;
   still.trigger.event = FaultEvent::kWriteAcked;
-  still.trigger.count = draw.Count(1, 20);
-  FaultSpec restart = Fault("suspect-restart", FaultKind::kCrash,
-                            detector.timeout * draw.Between(2, 6) / 4);
+  still.trigger.count = draw.CountBetween(1, 20);
+  FaultSpec restart =
+      FaultWithDuration("suspect-restart", FaultKind::kCrash,
+                        detector.timeout * draw.Between(2, 6) / 4);
   restart.nodes = {node};
-  TriggerAfter(still, FaultTrigger::Kind::kEnd,
+  TriggerAfter(still, FaultTrigger::Kind::kFaultEnd,
                draw.Between(50, 500) * kMillisecond, &restart);
-  const bool detects =
-      detector.kind != DetectorKind::kNone && !DesignOf(*s).facts().votes;
+  const bool detects = detector.kind != DetectorKind::kNone &&
+                       !DesignOf(*s).facts().has_elections;
   if (!on || !detects || s->cluster.nodes < 2) return;
   s->faults.timeline.push_back(std::move(still));
   s->faults.timeline.push_back(std::move(restart));
 }
 
 void DrawOldLeaderRejoin(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(20);
+  const bool on = draw.PercentChance(20);
   if (!on || !DesignOf(*s).facts().leader_changes) return;
-  FaultSpec cut = Fault("return", FaultKind::kPartition,
-                        draw.Between(300, 2000) * kMillisecond);
+  FaultSpec cut = FaultWithDuration("return", FaultKind::kPartition,
+                                    draw.Between(300, 2000) * kMillisecond);
   cut.partition.shape = PartitionShape::kIsolate;
   cut.partition.isolate = {Target::Of(Role::kLeader)};
-  cut.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  cut.trigger.at = draw.FaultTime(s->run.length * 2 / 3);
   const Nanos down = draw.Between(200, 1500) * kMillisecond;
-  FaultSpec fails =
-      Fault("return-fails",
-            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPause, down);
+  FaultSpec fails = FaultWithDuration(
+      "return-fails",
+      draw.PercentChance(50) ? FaultKind::kCrash : FaultKind::kPause, down);
   fails.nodes = {Target::Of(Role::kLeader)};
-  TriggerAfter(cut, FaultTrigger::Kind::kEnd,
+  TriggerAfter(cut, FaultTrigger::Kind::kFaultEnd,
                draw.Between(0, 10) * kMillisecond, &fails);
   s->faults.timeline.push_back(std::move(cut));
   s->faults.timeline.push_back(std::move(fails));
 }
 
 void DrawFollowerRejoinAtFailover(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15);
-  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  FaultSpec cut =
-      Fault("outrun", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
-  cut.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  const bool on = draw.PercentChance(15);
+  const auto node =
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
+  FaultSpec cut = FaultWithDuration("outrun", FaultKind::kLink,
+                                    draw.Between(200, 2000) * kMillisecond);
+  cut.trigger.at = draw.FaultTime(s->run.length * 2 / 3);
   cut.link.from = {Target::Of(Role::kOthers)};
   cut.link.to = {node};
   cut.link.loss = 1'000'000;
-  FaultSpec fails = Fault("outrun-fails", FaultKind::kPause,
-                          draw.Between(200, 1200) * kMillisecond);
+  FaultSpec fails = FaultWithDuration("outrun-fails", FaultKind::kPause,
+                                      draw.Between(200, 1200) * kMillisecond);
   fails.nodes = {Target::Of(Role::kLeader)};
-  TriggerAfter(cut, FaultTrigger::Kind::kEnd, draw.Between(0, 5) * kMillisecond,
-               &fails);
+  TriggerAfter(cut, FaultTrigger::Kind::kFaultEnd,
+               draw.Between(0, 5) * kMillisecond, &fails);
   const bool possible =
       DesignOf(*s).facts().leader_changes && s->cluster.nodes >= 3;
   if (!on || !possible) return;
@@ -259,18 +268,18 @@ void DrawFollowerRejoinAtFailover(Draw draw, Scenario* s) {
 }
 
 void DrawAmnesia(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15);
-  FaultSpec late = Fault("amnesia", FaultKind::kLink,
-                         draw.Between(200, 1500) * kMillisecond);
-  late.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  const bool on = draw.PercentChance(15);
+  FaultSpec late = FaultWithDuration("amnesia", FaultKind::kLink,
+                                     draw.Between(200, 1500) * kMillisecond);
+  late.trigger.at = draw.FaultTime(s->run.length * 2 / 3);
   late.link.from = {Target::Of(Role::kOthers)};
   late.link.to = {Target::Of(Role::kLeader)};
   const Nanos delay = draw.Between(20, 400) * kMillisecond;
   late.link.delay = {delay, 2 * delay, 0};
-  FaultSpec dark = Fault("amnesia-dark", FaultKind::kPowerLoss,
-                         draw.Between(1, 30) * kMillisecond);
+  FaultSpec dark = FaultWithDuration("amnesia-dark", FaultKind::kPowerLoss,
+                                     draw.Between(1, 30) * kMillisecond);
   dark.nodes = {Target::Of(Role::kLeader)};
-  dark.keep = draw.Percent(70) ? 0 : 500'000;
+  dark.keep = draw.PercentChance(70) ? 0 : 500'000;
   TriggerAfter(late, FaultTrigger::Kind::kFault,
                draw.Between(5, 150) * kMillisecond, &dark);
   if (!on || !DesignOf(*s).facts().leader_changes) return;
@@ -284,30 +293,30 @@ void TriggerDuringChange(Draw* draw, const Scenario& s, FaultSpec* fault) {
   fault->trigger.kind = FaultTrigger::Kind::kEvent;
   fault->trigger.event = Kv(s.cluster).groups > 1 ? FaultEvent::kShardFrozen
                                                   : FaultEvent::kLeaderChanged;
-  fault->trigger.count = draw->Count(1, 6);
+  fault->trigger.count = draw->CountBetween(1, 6);
   fault->trigger.after = draw->Between(0, 5) * kMillisecond;
 }
 
-void DrawChanges(Draw draw, Scenario* s) {
-  const std::uint32_t which = draw.Count(0, 99);
-  const NodeId node(draw.Count(1, s->cluster.nodes));
-  FaultSpec deaf =
-      Fault("deaf", FaultKind::kLink, draw.Between(50, 600) * kMillisecond);
+void DrawFaultDuringChange(Draw draw, Scenario* s) {
+  const std::uint32_t which = draw.CountBetween(0, 99);
+  const NodeId node(draw.CountBetween(1, s->cluster.nodes));
+  FaultSpec deaf = FaultWithDuration("deaf", FaultKind::kLink,
+                                     draw.Between(50, 600) * kMillisecond);
   TriggerDuringChange(&draw, *s, &deaf);
   deaf.link.from = {Target::Of(Role::kAll)};
   deaf.link.to = {Target::Of(Role::kClients)};
   deaf.link.loss = 1'000'000;
-  FaultSpec orders =
-      Fault("orders", FaultKind::kLink, draw.Between(300, 2500) * kMillisecond);
+  FaultSpec orders = FaultWithDuration("orders", FaultKind::kLink,
+                                       draw.Between(300, 2500) * kMillisecond);
   TriggerDuringChange(&draw, *s, &orders);
   orders.link.from = {Target::Node(node)};
   orders.link.to = {Target::Of(Role::kOthers)};
   orders.link.hold = true;
-  FaultSpec frozen = Fault("frozen", FaultKind::kSlowDisk,
-                           draw.Between(100, 800) * kMillisecond);
+  FaultSpec frozen = FaultWithDuration("frozen", FaultKind::kSlowDisk,
+                                       draw.Between(100, 800) * kMillisecond);
   TriggerDuringChange(&draw, *s, &frozen);
   frozen.nodes = {Target::Node(node)};
-  frozen.factor = draw.Count(50, 400);
+  frozen.factor = draw.CountBetween(50, 400);
   const bool changes =
       DesignOf(*s).facts().leader_changes && s->cluster.nodes >= 3;
   const std::uint32_t often = Kv(s->cluster).groups > 1 ? 60 : 20;
@@ -319,20 +328,21 @@ void DrawChanges(Draw draw, Scenario* s) {
 // Replies are lost while a shard moves. So clients send retries to the new
 // owner, although the old owner has already executed these requests.
 void DrawLostRepliesDuringMove(Draw draw, Scenario* s) {
-  const bool on = Kv(s->cluster).groups > 1 && draw.Percent(60);
-  const std::uint32_t rounds = draw.Count(1, 4);
+  const bool on = Kv(s->cluster).groups > 1 && draw.PercentChance(60);
+  const std::uint32_t rounds = draw.CountBetween(1, 4);
   for (std::uint32_t i = 1; on && i <= rounds; ++i) {
-    FaultSpec deaf = Fault(absl::StrCat("deaf-", i), FaultKind::kLink,
-                           draw.Between(50, 600) * kMillisecond);
-    deaf.trigger.at = draw.Moment(s->run.length - 1);
+    FaultSpec deaf =
+        FaultWithDuration(absl::StrCat("deaf-", i), FaultKind::kLink,
+                          draw.Between(50, 600) * kMillisecond);
+    deaf.trigger.at = draw.FaultTime(s->run.length - 1);
     deaf.link.from = {Target::Of(Role::kAll)};
     deaf.link.to = {Target::Of(Role::kClients)};
     deaf.link.loss = 1'000'000;
     FaultSpec move =
-        Instant(absl::StrCat("deaf-move-", i), FaultKind::kMoveShard);
+        InstantFault(absl::StrCat("deaf-move-", i), FaultKind::kMoveShard);
     move.key = absl::StrCat(
         "k", draw.Between(0, std::int64_t(s->workload.keys.count) - 1));
-    move.group = draw.Count(2, Kv(s->cluster).groups + 1);
+    move.group = draw.CountBetween(2, Kv(s->cluster).groups + 1);
     TriggerAfter(deaf, FaultTrigger::Kind::kFault,
                  draw.Between(5, 200) * kMillisecond, &move);
     s->faults.timeline.push_back(std::move(deaf));
@@ -341,15 +351,15 @@ void DrawLostRepliesDuringMove(Draw draw, Scenario* s) {
 }
 
 void DrawLateDuplicates(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(12);
-  FaultSpec copies =
-      Fault("copies", FaultKind::kLink, draw.Between(200, 2000) * kMillisecond);
-  copies.trigger.at = draw.Moment(s->run.length * 2 / 3);
+  const bool on = draw.PercentChance(12);
+  FaultSpec copies = FaultWithDuration("copies", FaultKind::kLink,
+                                       draw.Between(200, 2000) * kMillisecond);
+  copies.trigger.at = draw.FaultTime(s->run.length * 2 / 3);
   copies.link.from = {Target::Of(Role::kClients)};
   copies.link.to = {Target::Of(Role::kAll)};
-  copies.link.duplicate = draw.Count(20, 100) * 10'000;
+  copies.link.duplicate = draw.CountBetween(20, 100) * 10'000;
   copies.link.delay = {0, draw.Between(20, 500) * kMillisecond, 0};
-  const bool evicts = draw.Percent(40);
+  const bool evicts = draw.PercentChance(40);
   if (!on) return;
   s->network.order = MessageOrder::kAny;
   if (evicts) {
@@ -367,15 +377,15 @@ void DrawLateDuplicates(Draw draw, Scenario* s) {
 // Technique for Partial Network Partitioning", OSDI 2020.
 void DrawGrowingPartition(Draw draw, Scenario* s) {
   const Design& design = DesignOf(*s);
-  if (!draw.Percent(25) || !design.UsesConfigEpochs(*s) ||
+  if (!draw.PercentChance(25) || !design.UsesConfigEpochs(*s) ||
       s->cluster.nodes < 3) {
     return;
   }
   const Nanos timeout = Kv(*s).replication.primary_backup.failover_timeout;
   const Nanos end = 2 * timeout + draw.Between(100, 500) * kMillisecond;
   const Target config = Target::Of(Role::kConfig);
-  FaultSpec first = Fault("creep", FaultKind::kLink, end);
-  first.trigger.at = draw.Moment(s->run.length / 2);
+  FaultSpec first = FaultWithDuration("creep", FaultKind::kLink, end);
+  first.trigger.at = draw.FaultTime(s->run.length / 2);
   first.link.from = {Target::Of(Role::kLeader)};
   first.link.to = {config};
   first.link.loss = 1'000'000;
@@ -384,8 +394,8 @@ void DrawGrowingPartition(Draw draw, Scenario* s) {
   const auto cut = [&](Slice name, std::vector<Target> from,
                        std::vector<Target> to) {
     const Nanos after = draw.Between(timeout / 2, timeout * 5 / 4);
-    FaultSpec next =
-        Fault(absl::StrCat("creep-", name), FaultKind::kLink, end - after);
+    FaultSpec next = FaultWithDuration(absl::StrCat("creep-", name),
+                                       FaultKind::kLink, end - after);
     next.link.from = std::move(from);
     next.link.to = std::move(to);
     next.link.loss = 1'000'000;
@@ -395,7 +405,7 @@ void DrawGrowingPartition(Draw draw, Scenario* s) {
   std::vector<Target> with_config;
   std::vector<Target> without;
   for (std::uint32_t i = 1; i <= s->cluster.nodes; ++i) {
-    (draw.Percent(40) ? with_config : without)
+    (draw.PercentChance(40) ? with_config : without)
         .push_back(Target::Node(NodeId(i)));
   }
   if (with_config.empty() || without.empty()) return;
@@ -405,23 +415,27 @@ void DrawGrowingPartition(Draw draw, Scenario* s) {
 }
 
 void DrawResponsesToEarlierBoot(Draw draw, Scenario* s) {
-  if (!draw.Percent(8) || s->cluster.nodes < 3) return;
-  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+  if (!draw.PercentChance(8) || s->cluster.nodes < 3) return;
+  const auto node =
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
   const Nanos delay = draw.Between(100, 1200) * kMillisecond;
-  const std::uint32_t restarts = draw.Count(2, 3);
-  FaultSpec last = Fault("echo", FaultKind::kLink, delay * (restarts + 1));
-  last.trigger.at = draw.Moment(s->run.length / 3);
+  const std::uint32_t restarts = draw.CountBetween(2, 3);
+  FaultSpec last =
+      FaultWithDuration("echo", FaultKind::kLink, delay * (restarts + 1));
+  last.trigger.at = draw.FaultTime(s->run.length / 3);
   last.link.from = {Target::Of(Role::kOthers)};
   last.link.to = {node};
   last.link.delay = {delay, delay, 0};
   s->faults.timeline.push_back(last);
   for (std::uint32_t i = 1; i <= restarts; ++i) {
-    FaultSpec restart = Fault(absl::StrCat("echo-", i), FaultKind::kCrash,
-                              draw.Between(1, 30) * kMillisecond);
+    FaultSpec restart =
+        FaultWithDuration(absl::StrCat("echo-", i), FaultKind::kCrash,
+                          draw.Between(1, 30) * kMillisecond);
     restart.nodes = {node};
-    TriggerAfter(last,
-                 i == 1 ? FaultTrigger::Kind::kFault : FaultTrigger::Kind::kEnd,
-                 draw.Between(delay / 2, delay), &restart);
+    TriggerAfter(
+        last,
+        i == 1 ? FaultTrigger::Kind::kFault : FaultTrigger::Kind::kFaultEnd,
+        draw.Between(delay / 2, delay), &restart);
     last = restart;
     s->faults.timeline.push_back(std::move(restart));
   }
@@ -431,11 +445,11 @@ void DrawResponsesToEarlierBoot(Draw draw, Scenario* s) {
 // others are on time. An active fault waives availability, so this one covers
 // only a part of the run.
 void DrawStragglers(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(12);
+  const bool on = draw.PercentChance(12);
   const Nanos length = s->run.length;
-  FaultSpec fault = Fault("stragglers", FaultKind::kLink,
-                          draw.Between(length / 4, length * 2 / 3));
-  fault.trigger.at = draw.Moment(length / 2);
+  FaultSpec fault = FaultWithDuration("stragglers", FaultKind::kLink,
+                                      draw.Between(length / 4, length * 2 / 3));
+  fault.trigger.at = draw.FaultTime(length / 2);
   fault.link.from = fault.link.to = {Target::Of(Role::kAll)};
   fault.link.delay = {0, draw.LogUniform(100 * kMillisecond, 2 * kSecond), 0};
   fault.link.stragglers = Ppm(draw.LogUniform(20'000, 400'000));
@@ -450,9 +464,10 @@ void AddLateTxnMessages(Draw draw, Scenario* s) {
   const Nanos delay = draw.Between(1200, 2500) * kMillisecond;
   // A transaction reads before it sends its parts. The reads are delayed too,
   // so the fault must last longer than `delay`.
-  FaultSpec parts = Fault("parts", FaultKind::kLink,
-                          delay + draw.Between(400, 2000) * kMillisecond);
-  parts.trigger.at = draw.Moment(s->run.length / 3);
+  FaultSpec parts =
+      FaultWithDuration("parts", FaultKind::kLink,
+                        delay + draw.Between(400, 2000) * kMillisecond);
+  parts.trigger.at = draw.FaultTime(s->run.length / 3);
   parts.link.from = {Target::Of(Role::kClients)};
   parts.link.to = {Target::Of(Role::kLeader)};
   parts.link.delay = {delay, delay + 200 * kMillisecond, 0};
@@ -462,25 +477,26 @@ void AddLateTxnMessages(Draw draw, Scenario* s) {
 }
 
 void DrawLateTxnMessages(Draw draw, Scenario* s) {
-  if (draw.Percent(25)) AddLateTxnMessages(draw, s);
+  if (draw.PercentChance(25)) AddLateTxnMessages(draw, s);
 }
 
-void DrawTableErrors(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(15);
-  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  FaultSpec error = Fault("tables", FaultKind::kIoError,
-                          draw.Between(20, 500) * kMillisecond);
-  error.trigger.at = draw.Moment(s->run.length * 3 / 4);
+void DrawStorageFileErrors(Draw draw, Scenario* s) {
+  const bool on = draw.PercentChance(15);
+  const auto node =
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
+  FaultSpec error = FaultWithDuration("tables", FaultKind::kIoError,
+                                      draw.Between(20, 500) * kMillisecond);
+  error.trigger.at = draw.FaultTime(s->run.length * 3 / 4);
   error.nodes = {node};
   error.files = FileClass::kStorage;
-  error.on.write = draw.Percent(50);
-  error.on.names = draw.Percent(30);
-  error.on.sync = !error.on.write || draw.Percent(50);
-  error.errors = draw.Count(1, 3);
-  FaultSpec restart = Fault("tables-restart", FaultKind::kCrash,
-                            draw.Between(5, 200) * kMillisecond);
+  error.on.write = draw.PercentChance(50);
+  error.on.names = draw.PercentChance(30);
+  error.on.sync = !error.on.write || draw.PercentChance(50);
+  error.errors = draw.CountBetween(1, 3);
+  FaultSpec restart = FaultWithDuration("tables-restart", FaultKind::kCrash,
+                                        draw.Between(5, 200) * kMillisecond);
   restart.nodes = {node};
-  TriggerAfter(error, FaultTrigger::Kind::kEnd,
+  TriggerAfter(error, FaultTrigger::Kind::kFaultEnd,
                draw.Between(0, 200) * kMillisecond, &restart);
   if (!on) return;
   s->faults.timeline.push_back(std::move(error));
@@ -488,18 +504,18 @@ void DrawTableErrors(Draw draw, Scenario* s) {
 }
 
 void DrawChainMemberIsolation(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(30);
-  FaultSpec cut = Fault("left-out", FaultKind::kPartition,
-                        draw.Between(1000, 3000) * kMillisecond);
+  const bool on = draw.PercentChance(30);
+  FaultSpec cut = FaultWithDuration("left-out", FaultKind::kPartition,
+                                    draw.Between(1000, 3000) * kMillisecond);
   cut.partition.shape = PartitionShape::kIsolate;
   // Isolate the last node, which is the tail of the chain unless it is the
   // primary.
   cut.partition.isolate = {Target::Node(NodeId(s->cluster.nodes))};
   cut.partition.except = {Target::Of(Role::kClients)};
-  cut.trigger.at = draw.Moment(s->run.length / 2);
+  cut.trigger.at = draw.FaultTime(s->run.length / 2);
   const DesignFacts& facts = DesignOf(*s).facts();
   const bool chain =
-      facts.leader_changes && !facts.votes &&
+      facts.leader_changes && !facts.has_elections &&
       replication::IsChain(Kv(*s).replication.primary_backup.ship);
   if (!on || !chain) return;
   // Use lease reads, because the tail of a chain may answer them itself.
@@ -508,19 +524,21 @@ void DrawChainMemberIsolation(Draw draw, Scenario* s) {
 }
 
 void DrawTightLeases(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(12);
+  const bool on = draw.PercentChance(12);
   constexpr Ppm kBounds[] = {1'000, 20'000, 100'000};
   const Ppm bound = draw.Of(kBounds);
-  FaultSpec slow = Fault("tight-slow", FaultKind::kClockDrift, s->run.length);
+  FaultSpec slow =
+      FaultWithDuration("tight-slow", FaultKind::kClockDrift, s->run.length);
   slow.nodes = {Target::Of(Role::kLeader)};
   slow.rate = -static_cast<std::int64_t>(bound);
-  slow.trigger.at = draw.Moment(s->run.length / 3);
-  FaultSpec fast = Fault("tight-fast", FaultKind::kClockDrift, s->run.length);
+  slow.trigger.at = draw.FaultTime(s->run.length / 3);
+  FaultSpec fast =
+      FaultWithDuration("tight-fast", FaultKind::kClockDrift, s->run.length);
   fast.nodes = {Target::Of(Role::kOthers)};
   fast.rate = bound;
   TriggerAfter(slow, FaultTrigger::Kind::kFault, 0, &fast);
-  FaultSpec cut = Fault("tight", FaultKind::kPartition,
-                        draw.Between(400, 2000) * kMillisecond);
+  FaultSpec cut = FaultWithDuration("tight", FaultKind::kPartition,
+                                    draw.Between(400, 2000) * kMillisecond);
   cut.partition.shape = PartitionShape::kIsolate;
   cut.partition.isolate = {Target::Of(Role::kLeader)};
   cut.partition.except = {Target::Of(Role::kClients)};
@@ -546,7 +564,7 @@ void DrawTightLeases(Draw draw, Scenario* s) {
 // The usual leases end before the config service has elected a new leader. With
 // this lease, the new leader must respect a lease of its predecessor.
 void DrawLongLease(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(50);
+  const bool on = draw.PercentChance(50);
   const Nanos lease = draw.Between(6, 12) * 100 * kMillisecond;
   if (!on || s->cluster.config_service != ConfigServiceKind::kRaft ||
       s->workload.levels.read.kind != ReadLevelSpec::Kind::kLease) {
@@ -556,7 +574,7 @@ void DrawLongLease(Draw draw, Scenario* s) {
 }
 
 void DrawSmallSegments(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(10);
+  const bool on = draw.PercentChance(10);
   const std::uint64_t largest = draw.PowerOfTwoMultiple(1 * kKiB, 4 * kKiB);
   if (!on) return;
   Kv(*s).wal.sync = SyncPolicy::kEvery;
@@ -566,7 +584,7 @@ void DrawSmallSegments(Draw draw, Scenario* s) {
 }
 
 void DrawRollbackJournal(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(4);
+  const bool on = draw.PercentChance(4);
   constexpr JournalMode kModes[] = {
       JournalMode::kDelete, JournalMode::kTruncate, JournalMode::kPersist};
   const JournalMode mode = draw.Of(kModes);
@@ -578,13 +596,14 @@ void DrawRollbackJournal(Draw draw, Scenario* s) {
 // ../site_targeting.h replaces this trigger and the next by sites that the run
 // reaches.
 void DrawSiteFaults(Draw draw, Scenario* s) {
-  const std::uint32_t count = draw.Percent(20) ? draw.Count(1, 3) : 0;
+  const std::uint32_t count =
+      draw.PercentChance(20) ? draw.CountBetween(1, 3) : 0;
   constexpr FaultKind kKinds[] = {FaultKind::kPowerLoss, FaultKind::kCrash,
                                   FaultKind::kStall, FaultKind::kStall,
                                   FaultKind::kStall};
   for (std::uint32_t i = 1; i <= count; ++i) {
     const FaultKind kind = draw.Of(kKinds);
-    const Nanos from = draw.Moment(s->run.length * 3 / 4);
+    const Nanos from = draw.FaultTime(s->run.length * 3 / 4);
     for (FaultSpec& fault :
          DrawFaultAtSync(&draw, absl::StrCat(kTriggeredFaultPrefix, "site-", i),
                          kind, from, *s)) {
@@ -597,19 +616,20 @@ void DrawSiteFaults(Draw draw, Scenario* s) {
 // ../site_targeting.h gives this error any call that the run makes, however
 // rare.
 void DrawErrorsAtRareSites(Draw draw, Scenario* s) {
-  if (!draw.Percent(15)) return;
+  if (!draw.PercentChance(15)) return;
   // The node recovers from its disk, and may then need a snapshot.
   const Nanos down = draw.LogUniform(5 * kMillisecond, 600 * kMillisecond);
-  FaultSpec restart =
-      Fault("cold-restart",
-            draw.Percent(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
-  restart.nodes = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
+  FaultSpec restart = FaultWithDuration(
+      "cold-restart",
+      draw.PercentChance(50) ? FaultKind::kCrash : FaultKind::kPowerLoss, down);
+  restart.nodes = {
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)))};
   restart.trigger.kind = FaultTrigger::Kind::kEvent;
   restart.trigger.event = FaultEvent::kWriteAcked;
   restart.trigger.from = kWarmUpTime;
-  restart.trigger.count = draw.Count(1, 20);
+  restart.trigger.count = draw.CountBetween(1, 20);
   s->faults.timeline.push_back(std::move(restart));
-  const Nanos from = draw.Moment(s->run.length * 3 / 4);
+  const Nanos from = draw.FaultTime(s->run.length * 3 / 4);
   for (FaultSpec& fault :
        DrawFaultAtSync(&draw, absl::StrCat(kTriggeredFaultPrefix, "cold"),
                        FaultKind::kIoError, from, *s)) {
@@ -618,32 +638,33 @@ void DrawErrorsAtRareSites(Draw draw, Scenario* s) {
   // Old keys that are rarely used: nothing writes them again if the error loses
   // them, and they are in no cache.
   WorkloadSpec& load = s->workload;
-  const std::uint64_t keys = draw.Count(64, 150);
-  if (draw.Percent(30) || load.keys.count >= keys) return;
-  load.keys = {keys, {KeyPick::Kind::kZipf, 900'000}};
+  const std::uint64_t keys = draw.CountBetween(64, 150);
+  if (draw.PercentChance(30) || load.keys.count >= keys) return;
+  load.keys = {keys, {KeyDistribution::Kind::kZipf, 900'000}};
   load.values.high =
       std::clamp<std::uint64_t>(256, load.values.low, load.values.high);
   load.preload = true;
 }
 
-void DrawReadOnly(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(4);
-  FaultSpec error = Fault("read-only", FaultKind::kIoError,
-                          draw.Between(100, 1000) * kMillisecond);
-  error.trigger.at = draw.Moment(s->run.length * 3 / 4);
-  error.nodes = {Target::Node(NodeId(draw.Count(1, s->cluster.nodes)))};
+void DrawReadOnlyRemount(Draw draw, Scenario* s) {
+  const bool on = draw.PercentChance(4);
+  FaultSpec error = FaultWithDuration("read-only", FaultKind::kIoError,
+                                      draw.Between(100, 1000) * kMillisecond);
+  error.trigger.at = draw.FaultTime(s->run.length * 3 / 4);
+  error.nodes = {Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)))};
   error.on.journal = true;
   if (on) s->faults.timeline.push_back(std::move(error));
 }
 
 void DrawHeldMessages(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(10);
-  FaultSpec held = Fault("held", FaultKind::kLink,
-                         draw.LogUniform(2 * kMillisecond, 60 * kMillisecond));
+  const bool on = draw.PercentChance(10);
+  FaultSpec held =
+      FaultWithDuration("held", FaultKind::kLink,
+                        draw.LogUniform(2 * kMillisecond, 60 * kMillisecond));
   held.trigger.kind = FaultTrigger::Kind::kMark;
   held.trigger.mark = Mark::kStorageCheckpoint;
   held.trigger.node = Target::Of(Role::kAny);
-  held.link.from = {Target::Of(Role::kSame)};
+  held.link.from = {Target::Of(Role::kTriggerNode)};
   held.link.to = {Target::Of(Role::kOthers)};
   const Nanos delay = draw.LogUniform(100 * kMillisecond, 3 * kSecond);
   held.link.delay = {delay, delay, 0};
@@ -655,23 +676,23 @@ void DrawHeldMessages(Draw draw, Scenario* s) {
 // FitLoad lowers only the usual rate, so the burst often exceeds the capacity.
 // Only clients that do not wait for responses can overload a cluster.
 void DrawBurst(Draw draw, Scenario* s) {
-  const bool on = draw.Percent(8);
+  const bool on = draw.PercentChance(8);
   const Nanos length = draw.Between(100, 1000) * kMillisecond;
-  const LoadChange burst{.at = draw.Moment(s->run.length / 2),
-                         .load = draw.Count(3, 12) * Ppm{1'000'000},
+  const LoadChange burst{.at = draw.FaultTime(s->run.length / 2),
+                         .load = draw.CountBetween(3, 12) * Ppm{1'000'000},
                          .duration = std::min(length, s->run.length / 2)};
-  const std::uint64_t rate = draw.Count(2, 6) * 50u;
+  const std::uint64_t rate = draw.CountBetween(2, 6) * 50u;
   if (!on) return;
   s->workload.changes = {burst};
   s->workload.pace = {
-      .kind = PaceSpec::Kind::kOpen, .think = {0, 0}, .per_second = rate};
+      .kind = PaceSpec::Kind::kOpen, .think_time = {0, 0}, .per_second = rate};
 }
 
 struct Situation {
   void (*draw)(Draw, Scenario*);
   // The number of its random stream. The nemesis uses the lower numbers.
   std::uint64_t stream;
-  Origin origin = Origin::kOther;
+  FaultOrigin origin = FaultOrigin::kOther;
 };
 
 // The order matters, because a situation sees what earlier ones have changed.
@@ -681,19 +702,19 @@ constexpr Situation kSituations[] = {
     {DrawQuietPhase, 2002},
     {DrawBridgeRestart, 2003},
     {DrawUpgrade, 2011},
-    {DrawRollingFailures, 2004, Origin::kRolling},
+    {DrawRollingFailures, 2004, FaultOrigin::kRollingFailures},
     {DrawSlowWork, 2005},
     {DrawSlowCpu, 2019},
     {DrawSuspectedNodeRestart, 2020},
-    {DrawOldLeaderRejoin, 2006, Origin::kOldLeaderRejoin},
+    {DrawOldLeaderRejoin, 2006, FaultOrigin::kOldLeaderRejoin},
     {DrawFollowerRejoinAtFailover, 2007},
     {DrawAmnesia, 2008},
-    {DrawChanges, 2009},
+    {DrawFaultDuringChange, 2009},
     {DrawLostRepliesDuringMove, 2016},
     {DrawLateDuplicates, 2017},
     {DrawLateTxnMessages, 2018},
-    {DrawTableErrors, 2010},
-    {DrawChainMemberIsolation, 2012, Origin::kChainMemberIsolation},
+    {DrawStorageFileErrors, 2010},
+    {DrawChainMemberIsolation, 2012, FaultOrigin::kChainMemberIsolation},
     {DrawTightLeases, 2013},
     {DrawSmallSegments, 2014},
     {DrawRollbackJournal, 2015},
@@ -705,18 +726,18 @@ constexpr Situation kSituations[] = {
     {DrawGrowingPartition, 2034},
     {DrawResponsesToEarlierBoot, 2035},
     {DrawErrorsAtRareSites, 2036},
-    {DrawReadOnly, 2037}};
+    {DrawReadOnlyRemount, 2037}};
 
 }  // namespace
 
 void StageLateResponses(std::uint64_t seed, Scenario* scenario) {
   DisableRandomFaults(scenario);
-  AddLateResponses(StageDraw(seed), scenario);
+  AddLateResponses(DrawForStagedFaults(seed), scenario);
 }
 
 void StageLateTxnMessages(std::uint64_t seed, Scenario* scenario) {
   DisableRandomFaults(scenario);
-  AddLateTxnMessages(StageDraw(seed), scenario);
+  AddLateTxnMessages(DrawForStagedFaults(seed), scenario);
 }
 
 void DrawSituations(std::uint64_t seed, Scenario* scenario,

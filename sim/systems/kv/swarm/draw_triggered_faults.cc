@@ -20,12 +20,14 @@ std::string TriggeredFaultName(std::uint32_t i) {
 }
 
 // Returns a partition that isolates `victim`, or splits the nodes at random.
-PartitionParams CutOff(Draw* draw, const Target& victim, std::uint32_t nodes) {
+PartitionParams DrawPartitionParams(Draw* draw, const Target& victim,
+                                    std::uint32_t nodes) {
   PartitionParams cut;
-  const bool alone = draw->Percent(60);
+  const bool alone = draw->PercentChance(60);
   cut.sides.resize(2);
   for (std::uint32_t i = 1; i <= nodes; ++i) {
-    cut.sides[draw->Percent(50) ? 0 : 1].push_back(Target::Node(NodeId(i)));
+    cut.sides[draw->PercentChance(50) ? 0 : 1].push_back(
+        Target::Node(NodeId(i)));
   }
   if (!alone && !cut.sides[0].empty() && !cut.sides[1].empty()) return cut;
   cut.shape = PartitionShape::kIsolate;
@@ -41,12 +43,12 @@ class Moment {
          const Scenario& s)
       : draw_(seed, SwarmGroup::kTriggeredFaults, number),
         written_(Draw(seed, SwarmGroup::kTriggeredFaults, kWrites + number)
-                     .Percent(60)),
+                     .PercentChance(60)),
         number_(number),
         facts_(facts),
         s_(s) {
     fault_.id = TriggeredFaultName(number);
-    node_ = NodeId(draw_.Count(1, s.cluster.nodes));
+    node_ = NodeId(draw_.CountBetween(1, s.cluster.nodes));
   }
 
   FaultSpec Fault() && {
@@ -58,10 +60,10 @@ class Moment {
  private:
   void DrawTrigger() {
     FaultTrigger& trigger = fault_.trigger;
-    const std::uint32_t at = draw_.Count(0, 99);
-    const auto mark = Mark(draw_.Count(0, kMarkCount - 1));
-    const std::uint32_t few = draw_.Count(1, 6);
-    const std::uint32_t many = draw_.Count(1, 400);
+    const std::uint32_t at = draw_.CountBetween(0, 99);
+    const auto mark = Mark(draw_.CountBetween(0, kMarkCount - 1));
+    const std::uint32_t few = draw_.CountBetween(1, 6);
+    const std::uint32_t many = draw_.CountBetween(1, 400);
     const Nanos soon[] = {0, draw_.Between(0, 2) * kMillisecond,
                           draw_.Between(0, 40) * kMillisecond,
                           draw_.Between(0, 400) * kMillisecond};
@@ -69,12 +71,12 @@ class Moment {
     if (at < 25 && number_ > 1) {
       trigger.kind = FaultTrigger::Kind::kFault;
       trigger.fault = TriggeredFaultName(number_ - 1);
-    } else if (at < 65 && facts_.leader_changes) {
+    } else if (at < 65 && facts_.has_failover) {
       trigger.kind = FaultTrigger::Kind::kEvent;
       trigger.event = FaultEvent::kLeaderChanged;
       // Count only elections of the first group, because the initial elections
       // of the other groups would otherwise use up the count.
-      if (facts_.several_groups) trigger.node = Target::Of(Role::kLeader);
+      if (facts_.has_multiple_groups) trigger.node = Target::Of(Role::kLeader);
       trigger.count = few;
     } else if (at < 75) {
       trigger.kind = FaultTrigger::Kind::kMark;
@@ -96,9 +98,9 @@ class Moment {
   // drawn node if the design cannot change its leader or if the trigger waits
   // for that node.
   Target Victim() {
-    const std::uint32_t whom = draw_.Count(0, 99);
+    const std::uint32_t whom = draw_.CountBetween(0, 99);
     const bool own = fault_.trigger.node == Target::Node(node_);
-    if (!facts_.leader_changes || own || whom >= 60) return Target::Node(node_);
+    if (!facts_.has_failover || own || whom >= 60) return Target::Node(node_);
     return Target::Of(whom < 50 ? Role::kLeader : Role::kOldLeader);
   }
 
@@ -113,10 +115,11 @@ class Moment {
         static_cast<Nanos>(draw_.PowerOfTwoMultiple(4, 1024)) * kMillisecond;
     fault_.duration = NanosRange{length, length};
     const Target victim = Victim();
-    const bool out = draw_.Percent(50);
+    const bool out = draw_.PercentChance(50);
     switch (fault_.kind) {
       case FaultKind::kPartition:
-        fault_.partition = CutOff(&draw_, victim, s_.cluster.nodes);
+        fault_.partition =
+            DrawPartitionParams(&draw_, victim, s_.cluster.nodes);
         return;
       case FaultKind::kLink:
         fault_.link.from = {out ? victim : Target::Of(Role::kOthers)};
@@ -133,8 +136,8 @@ class Moment {
   void DrawParameters() {
     constexpr Ppm kKept[] = {0, 300'000, 500'000, 800'000};
     const Nanos by = draw_.Between(-2'000, 500) * kMillisecond;
-    const std::uint32_t factor = draw_.Count(2, 100);
-    const std::uint32_t errors = draw_.Count(1, 3);
+    const std::uint32_t factor = draw_.CountBetween(2, 100);
+    const std::uint32_t errors = draw_.CountBetween(1, 3);
     const Ppm keep = draw_.Of(kKept);
     switch (fault_.kind) {
       case FaultKind::kPowerLoss:
@@ -173,15 +176,15 @@ class Moment {
 void DrawClusterPowerLoss(std::uint64_t seed, Scenario* s) {
   constexpr std::uint32_t kStream = 100;
   Draw draw(seed, SwarmGroup::kTriggeredFaults, kStream);
-  const bool on = draw.Percent(15);
+  const bool on = draw.PercentChance(15);
   FaultSpec fault;
   fault.id = "swarm-blackout";
   fault.kind = FaultKind::kPowerLoss;
   fault.nodes = {Target::Of(Role::kAll)};
-  fault.trigger.at = draw.Moment(s->run.length - 1);
+  fault.trigger.at = draw.FaultTime(s->run.length - 1);
   const Nanos dark = draw.Between(5, 800) * kMillisecond;
   fault.duration = NanosRange{dark, dark};
-  fault.keep = draw.Percent(50) ? 0 : 500'000;
+  fault.keep = draw.PercentChance(50) ? 0 : 500'000;
   if (on) s->faults.timeline.push_back(std::move(fault));
 }
 
@@ -190,22 +193,23 @@ void DrawClusterPowerLoss(std::uint64_t seed, Scenario* s) {
 void DrawTornWrites(std::uint64_t seed, Scenario* s) {
   constexpr std::uint32_t kStream = 101;
   Draw draw(seed, SwarmGroup::kTriggeredFaults, kStream);
-  const bool on = draw.Percent(30);
-  const std::uint32_t count = draw.Count(1, 3);
+  const bool on = draw.PercentChance(30);
+  const std::uint32_t count = draw.CountBetween(1, 3);
   for (std::uint32_t i = 1; on && i <= count; ++i) {
     FaultSpec fault;
     fault.id = absl::StrCat(kTriggeredFaultPrefix, "torn-", i);
     fault.kind = FaultKind::kPowerLoss;
-    const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
+    const auto node =
+        Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
     fault.nodes = {node};
     fault.trigger.kind = FaultTrigger::Kind::kEvent;
     fault.trigger.event = FaultEvent::kDiskWrite;
     fault.trigger.node = node;
-    fault.trigger.count = draw.Count(
+    fault.trigger.count = draw.CountBetween(
         1, static_cast<std::uint32_t>(draw.PowerOfTwoMultiple(16, 2048)));
     const Nanos down = draw.Between(5, 400) * kMillisecond;
     fault.duration = NanosRange{down, down};
-    fault.keep = draw.Count(2, 9) * Ppm{100'000};
+    fault.keep = draw.CountBetween(2, 9) * Ppm{100'000};
     s->faults.timeline.push_back(std::move(fault));
   }
 }
@@ -227,13 +231,12 @@ FaultSpec FailureAfter(Draw* draw, const std::string& id,
   fault.kind = draw->Of(kKinds);
   const Nanos length = draw->Between(20, 1000) * kMillisecond;
   fault.duration = NanosRange{length, length};
-  const NodeId node(draw->Count(1, s.cluster.nodes));
-  const bool leader = draw->Percent(60);
-  const Target victim = leader && facts.leader_changes
-                            ? Target::Of(Role::kLeader)
-                            : Target::Node(node);
+  const NodeId node(draw->CountBetween(1, s.cluster.nodes));
+  const bool leader = draw->PercentChance(60);
+  const Target victim = leader && facts.has_failover ? Target::Of(Role::kLeader)
+                                                     : Target::Node(node);
   if (fault.kind == FaultKind::kPartition) {
-    fault.partition = CutOff(draw, victim, s.cluster.nodes);
+    fault.partition = DrawPartitionParams(draw, victim, s.cluster.nodes);
   } else {
     fault.nodes = {victim};
   }
@@ -243,8 +246,8 @@ FaultSpec FailureAfter(Draw* draw, const std::string& id,
 void DrawTriggeredFaults(std::uint64_t seed, const NemesisFacts& facts,
                          Scenario* scenario) {
   Draw draw(seed, SwarmGroup::kTriggeredFaults);
-  const bool on = draw.Percent(60);
-  const std::uint32_t count = draw.Count(1, 8);
+  const bool on = draw.PercentChance(60);
+  const std::uint32_t count = draw.CountBetween(1, 8);
   for (std::uint32_t i = 1; on && i <= count; ++i) {
     scenario->faults.timeline.push_back(
         Moment(seed, i, facts, *scenario).Fault());

@@ -21,13 +21,13 @@
 namespace wringer::sim::swarm {
 
 // The draws whose faults Reconcile must tell apart from others.
-enum class Origin : std::uint8_t {
+enum class FaultOrigin : std::uint8_t {
   kOther,            // any other draw
-  kWritten,          // the user's scenario; such a fault is never removed
-  kDamage,           // a lost or damaged disk, and the restarts that reveal it
+  kUserScenario,     // the user's scenario; such a fault is never removed
+  kDiskDamage,       // a lost or damaged disk, and the restarts that reveal it
   kLostWrites,       // lost writes, and the power loss that reveals them
   kLongNodeFailure,  // a node is down until it is replaced
-  kRolling,          // this and the following: see draw_situations.cc
+  kRollingFailures,  // this and the following: see draw_situations.cc
   kOldLeaderRejoin,
   kChainMemberIsolation,
 };
@@ -37,7 +37,7 @@ class FaultOrigins {
  public:
   // Calls `draw`, which appends faults to the timeline of `s`.
   template <typename Function>
-  void Track(Origin origin, const Scenario& s, Function draw) {
+  void Track(FaultOrigin origin, const Scenario& s, Function draw) {
     const std::size_t before = s.faults.timeline.size();
     draw();
     for (std::size_t i = before; i < s.faults.timeline.size(); ++i) {
@@ -46,29 +46,31 @@ class FaultOrigins {
   }
   void NoteWritten(const std::vector<FaultSpec>& written) {
     for (const FaultSpec& fault : written)
-      origins_[fault.id] = Origin::kWritten;
+      origins_[fault.id] = FaultOrigin::kUserScenario;
   }
 
   // Removes the generated faults for which `matches` returns true.
   template <typename Predicate>
   void Remove(std::vector<FaultSpec>* timeline, Predicate matches) const {
     std::erase_if(*timeline, [&](const FaultSpec& fault) {
-      return Of(fault) != Origin::kWritten && matches(fault);
+      return OriginOf(fault) != FaultOrigin::kUserScenario && matches(fault);
     });
   }
 
-  Origin Of(const FaultSpec& fault) const {
+  FaultOrigin OriginOf(const FaultSpec& fault) const {
     const auto found = origins_.find(fault.id);
-    return found == origins_.end() ? Origin::kOther : found->second;
+    return found == origins_.end() ? FaultOrigin::kOther : found->second;
   }
   // Removes the faults of `origin` from the timeline.
-  void Drop(Origin origin, std::vector<FaultSpec>* timeline) const {
-    std::erase_if(*timeline,
-                  [&](const FaultSpec& fault) { return Of(fault) == origin; });
+  void Drop(FaultOrigin origin, std::vector<FaultSpec>* timeline) const {
+    std::erase_if(*timeline, [&](const FaultSpec& fault) {
+      return OriginOf(fault) == origin;
+    });
   }
 
+  // By id.
  private:
-  std::map<std::string, Origin> origins_;  // by id
+  std::map<std::string, FaultOrigin> origins_;
 };
 
 // Whether there is so much data that a checkpoint or a snapshot takes long.
@@ -78,7 +80,7 @@ inline bool HasLargeState(const WorkloadSpec& workload) {
 }
 
 void DrawRun(std::uint64_t seed, RunSpec* run);
-CoreRule DrawCore(std::uint64_t seed);
+HealedCore DrawCore(std::uint64_t seed);
 void DrawCluster(std::uint64_t seed, ClusterSpec* cluster);
 // Gives the cluster several groups in `percent` of the runs.
 void DrawGroups(std::uint64_t seed, std::uint32_t percent,
@@ -122,7 +124,7 @@ FaultOrigins DrawFaults(std::uint64_t seed, const SwarmOptions& options,
                         const Feature& feature, Scenario* scenario);
 // Which families of faults at random times are active, how often and how long.
 // With `beyond`, also faults that the design need not survive.
-RandomFaultsSpec DrawFamilies(std::uint64_t seed, bool beyond);
+RandomFaultsSpec DrawRandomFaultFamilies(std::uint64_t seed, bool beyond);
 // Turns off all random faults.
 void DisableRandomFaults(Scenario* scenario);
 // Appends faults that wait for an event, and sometimes a power loss of all
@@ -141,14 +143,14 @@ std::vector<FaultSpec> DrawFaultAtSync(Draw* draw, const std::string& id,
 // The part of DrawFaults that concerns shards. REQUIRES: FitGroups was called.
 void DrawShards(std::uint64_t seed, Scenario* scenario, FaultOrigins* origins);
 // What the shared nemesis must know of the drawn design.
-NemesisFacts FactsOf(const Scenario& scenario);
+NemesisFacts DesignNemesisFacts(const Scenario& scenario);
 // The part of DrawFaults that draws combinations of faults, such as nodes that
 // fail one after another.
 void DrawSituations(std::uint64_t seed, Scenario* scenario,
                     FaultOrigins* origins);
 // The situations of Feature::stage_faults. tests/sim/cli/features_test.py names
 // the planted bugs that each of them exposes.
-inline Draw StageDraw(std::uint64_t seed) {
+inline Draw DrawForStagedFaults(std::uint64_t seed) {
   return Draw(seed, SwarmGroup::kFeature, 2);
 }
 // Bits flip in old data, so that only a scrub finds the damage.

@@ -17,9 +17,9 @@ bool AnyModel(const DesignFacts&) { return true; }
 bool HasLog(const DesignFacts& facts) { return facts.has_log; }
 bool HasGroups(const DesignFacts& facts) { return facts.supports_sharding; }
 bool ChangesLeader(const DesignFacts& facts) { return facts.leader_changes; }
-bool ElectsLeader(const DesignFacts& facts) { return facts.votes; }
+bool ElectsLeader(const DesignFacts& facts) { return facts.has_elections; }
 bool AppointsPrimary(const DesignFacts& facts) {
-  return facts.leader_changes && !facts.votes;
+  return facts.leader_changes && !facts.has_elections;
 }
 bool IsLeaderless(const DesignFacts& facts) { return !facts.has_leader; }
 bool ToleratesNodeFailure(const DesignFacts& facts) {
@@ -55,7 +55,7 @@ void UseTransactions(std::uint64_t seed, Scenario* s) {
   s->workload.through = ClientPath::kLibrary;
 }
 
-void UseCrossGroup(std::uint64_t seed, Scenario* s) {
+void UseCrossGroupTransactions(std::uint64_t seed, Scenario* s) {
   UseShards(seed, s);
   UseTransactions(seed, s);
 }
@@ -76,15 +76,15 @@ void UseExpiry(std::uint64_t seed, Scenario* s) {
 // Keys are often deleted, and clients expect them to stay absent.
 void UsePurge(std::uint64_t seed, Scenario* s) {
   Draw draw = OptionsDraw(seed);
-  if (draw.Percent(50)) UseShards(seed, s);
+  if (draw.PercentChance(50)) UseShards(seed, s);
   DrawPurge(seed, /*percent=*/100, &s->cluster);
-  s->workload.mix.del = draw.Count(30, 90);
-  s->workload.mix.cas = draw.Count(10, 40);
+  s->workload.mix.del = draw.CountBetween(30, 90);
+  s->workload.mix.cas = draw.CountBetween(10, 40);
   s->workload.keys.count = draw.PowerOfTwoMultiple(16, 128);
 }
 
 // Only the replication model is drawn.
-void UseServer(std::uint64_t, Scenario* s) {
+void UseServerSettings(std::uint64_t, Scenario* s) {
   const ReplicationModel model = Kv(*s).replication.model;
   UseServerDefaults(s);
   Kv(*s).replication.model = model;
@@ -98,13 +98,13 @@ void UseIndex(std::uint64_t seed, Scenario* s) {
 
 void UseSets(std::uint64_t, Scenario* s) {
   Kv(*s).replication.quorum.scope = QuorumScope::kRegion;
-  Kv(*s).replication.quorum.versions = VersionScheme::kMerge;
+  Kv(*s).replication.quorum.versions = VersionScheme::kMergeCrdts;
   s->workload.through = ClientPath::kLibrary;
   s->workload.mix.put = 80;  // the design adds half as many merges
 }
 
 void UseSiblings(std::uint64_t, Scenario* s) {
-  Kv(*s).replication.quorum.versions = VersionScheme::kKeep;
+  Kv(*s).replication.quorum.versions = VersionScheme::kKeepSiblings;
 }
 
 void UseWitness(std::uint64_t, Scenario* s) {
@@ -118,7 +118,7 @@ void UseFencing(Scenario* s) {
 
 void UseChain(std::uint64_t seed, Scenario* s) {
   UseFencing(s);
-  Kv(*s).replication.primary_backup.ship = OptionsDraw(seed).Percent(50)
+  Kv(*s).replication.primary_backup.ship = OptionsDraw(seed).PercentChance(50)
                                                ? ShipTopology::kChain
                                                : ShipTopology::kCraq;
 }
@@ -141,16 +141,16 @@ void UseScrub(std::uint64_t seed, Scenario* s) {
   Kv(*s).storage.engine = "lsm";
   Kv(*s).storage.scrub = draw.PowerOfTwoMultiple(4 * kMiB, 32 * kMiB);
   s->workload.preload = true;
-  s->workload.keys.count = draw.Count(64, 199);
+  s->workload.keys.count = draw.CountBetween(64, 199);
   s->workload.mix = {.get = 50, .put = 1};
   s->workload.index_at = 0;
-  s->workload.pace = {.think = {50 * kMillisecond, 300 * kMillisecond}};
+  s->workload.pace = {.think_time = {50 * kMillisecond, 300 * kMillisecond}};
 }
 
 // A design that goes on when one node fails.
 void UseFaultTolerantDesign(std::uint64_t seed, Scenario* s) {
   UseFencing(s);
-  if (OptionsDraw(seed).Percent(80)) {
+  if (OptionsDraw(seed).PercentChance(80)) {
     Kv(*s).replication.primary_backup.degrade = DegradeRule::kShrink;
   }
   WriteLevelSpec& write = s->workload.levels.write;
@@ -165,7 +165,7 @@ void UseUpgrade(std::uint64_t seed, Scenario* s) {
 
 // Two groups without a common node, and clients that commit all the time.
 void UseSeparateGroups(std::uint64_t seed, Scenario* s) {
-  UseCrossGroup(seed, s);
+  UseCrossGroupTransactions(seed, s);
   Kv(s->cluster).groups = 2;
   Kv(s->cluster).copies = 3;
   s->cluster.nodes = 6;
@@ -181,7 +181,7 @@ void UseSeparateGroups(std::uint64_t seed, Scenario* s) {
 void UseLargeIndex(std::uint64_t seed, Scenario* s) {
   UseIndex(seed, s);
   UseOneGroup(s);
-  s->workload.keys.count = OptionsDraw(seed).Count(600, 1100);
+  s->workload.keys.count = OptionsDraw(seed).CountBetween(600, 1100);
   s->workload.values = {16, 64};
   s->workload.preload = true;
   s->workload.retries = std::min(s->workload.retries, 2u);
@@ -205,7 +205,7 @@ void UseStrictPrimary(std::uint64_t, Scenario* s) {
 void UseLongestLease(std::uint64_t seed, Scenario* s) {
   UseLeases(seed, s);
   UseOneGroup(s);
-  s->cluster.nodes = OptionsDraw(seed).Percent(70) ? 3 : 5;
+  s->cluster.nodes = OptionsDraw(seed).PercentChance(70) ? 3 : 5;
   RaftOptions& raft = Kv(*s).replication.raft;
   raft.lease = raft.election.low;  // Reconcile leaves room for clock drift
   raft.election.high = raft.election.low * 3 / 2;
@@ -216,10 +216,10 @@ void UseLongestLease(std::uint64_t seed, Scenario* s) {
 constexpr Feature kFeatures[] = {
     {"mixed",                  35, AnyModel,      KeepDrawnOptions},
     {"purge",                   3, HasLog,        UsePurge},
-    {"server-defaults",         2, RunsInServer,  UseServer},
+    {"server-defaults",         2, RunsInServer,  UseServerSettings},
     {"shards",                  2, HasGroups,     UseShards,         StageShardMoves},
     {"balancer",                2, HasGroups,     UseBalancer},
-    {"cross-group",             3, HasGroups,     UseCrossGroup},
+    {"cross-group",             3, HasGroups,     UseCrossGroupTransactions},
     {"snapshot-isolation",      3, HasLog,        UseSnapshotIsolation},
     {"expiry",                  2, HasLog,        UseExpiry},
     {"indexes",                 2, ElectsLeader,        UseIndex},
@@ -262,7 +262,7 @@ const Feature& DrawFeature(std::uint64_t seed,
     lots.insert(lots.end(), feature.weight, &feature);
   }
   swarm::Draw draw(seed, SwarmGroup::kFeature);
-  return *lots[draw.Count(0, std::uint32_t(lots.size() - 1))];
+  return *lots[draw.CountBetween(0, std::uint32_t(lots.size() - 1))];
 }
 
 }  // namespace wringer::sim

@@ -23,7 +23,7 @@ void FitLevels(Scenario* s) {
   const Design& design = DesignOf(*s);
   WriteLevelSpec& write = s->workload.levels.write;
   if (!HasWriteLevel(*s)) write = WriteLevelSpec{};
-  write.copies = std::min(write.copies, design.CopiesOfAKey(*s));
+  write.copies = std::min(write.copies, design.ReplicationFactor(*s));
   ReadLevelSpec& read = s->workload.levels.read;
   if (design.CheckReadLevel(*s).ok()) return;
   read = ReadLevelSpec{};
@@ -110,13 +110,13 @@ void FitHardDisk(Scenario* s) {
 }
 
 void FitDesign(const SwarmOptions& options, Scenario* scenario) {
-  if (!options.beyond) {
+  if (!options.beyond_tolerance) {
     for (const ReplicationModel model : AllModels()) {
       DesignOf(model).DisableUnsupportedOptions(&Kv(*scenario).replication);
     }
   }
   scenario->workload.mix.merge = 0;  // a design that can merge sets it again
-  DesignOf(*scenario).Fit(scenario);
+  DesignOf(*scenario).AdaptScenario(scenario);
   FitGroups(scenario);
   FitLevels(scenario);
   FitClients(scenario);
@@ -127,7 +127,7 @@ void FitDesign(const SwarmOptions& options, Scenario* scenario) {
   FitSessions(scenario);
   if (!DesignOf(*scenario).facts().has_log)
     Kv(scenario->cluster).keep_tombstones = 0;
-  if (!CanLoseNodes(*scenario)) scenario->run.core = CoreRule::kAll;
+  if (!CanLoseNodes(*scenario)) scenario->run.core = HealedCore::kAll;
 }
 
 }  // namespace wringer::sim::swarm

@@ -20,7 +20,7 @@ namespace {
 
 bool IsLostWrite(const FaultOrigins& origins, const FaultSpec& fault) {
   return fault.kind == FaultKind::kLostWrite ||
-         origins.Of(fault) == Origin::kLostWrites;
+         origins.OriginOf(fault) == FaultOrigin::kLostWrites;
 }
 
 void DropLostWrites(const FaultOrigins& origins,
@@ -37,12 +37,13 @@ bool LosesDisk(const FaultSpec& fault) {
 bool IsDiskCorruption(const FaultOrigins& origins, const FaultSpec& fault) {
   return LosesDisk(fault) || fault.kind == FaultKind::kBitRot ||
          fault.kind == FaultKind::kBadSector ||
-         origins.Of(fault) == Origin::kDamage || IsLostWrite(origins, fault);
+         origins.OriginOf(fault) == FaultOrigin::kDiskDamage ||
+         IsLostWrite(origins, fault);
 }
 
 // True for an operator's command, and for a fault that hits the leader of the
 // config service.
-bool IsChange(const FaultSpec& fault) {
+bool IsReconfiguration(const FaultSpec& fault) {
   return fault.kind == FaultKind::kMembership ||
          fault.kind == FaultKind::kConfig || IsShardFault(fault.kind) ||
          (!fault.nodes.empty() &&
@@ -50,24 +51,25 @@ bool IsChange(const FaultSpec& fault) {
 }
 
 // A single node has no links, so crashes are the main fault left.
-void FitOneNode(RandomFaultsSpec* random) {
+void FitFaultsToSingleNode(RandomFaultsSpec* random) {
   random->partition.weight = 0;
   random->link.weight = 0;
   random->at_most.down = {false, 1};
 }
 
-void FitOneNode(const FaultOrigins& origins, std::vector<FaultSpec>* timeline) {
+void FitFaultsToSingleNode(const FaultOrigins& origins,
+                           std::vector<FaultSpec>* timeline) {
   origins.Remove(timeline, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kPartition ||
            fault.kind == FaultKind::kLink;
   });
-  DropDependents(timeline);
+  DropOrphanedFaults(timeline);
 }
 
 // True if the fault `change` is possible in the scenario. A change of shards
 // needs several groups. A change of config or membership must be supported by
 // the design. Any other fault hits the config service, which must use Raft.
-bool CanChange(const FaultSpec& change, const Scenario& s) {
+bool SupportsReconfiguration(const FaultSpec& change, const Scenario& s) {
   if (IsShardFault(change.kind)) {
     return Kv(s.cluster).groups > 1 && change.group <= Kv(s.cluster).groups + 1;
   }
@@ -138,7 +140,7 @@ bool NamesMissingNode(FaultSpec fault, const Scenario& s) {
 
 // True if the link leads from a node to the same node.
 template <typename Link>
-bool IsLoop(const Link& link) {
+bool IsSelfLink(const Link& link) {
   return link.from.size() == 1 && link.from == link.to &&
          link.from[0].kind == Target::Kind::kNode;
 }
@@ -158,7 +160,7 @@ void FitLinks(Scenario* s) {
   }
   std::erase_if(s->network.links, [](const LinkSpec& link) {
     return link.between.size() < 2 &&
-           (link.from.empty() || link.to.empty() || IsLoop(link));
+           (link.from.empty() || link.to.empty() || IsSelfLink(link));
   });
 }
 
@@ -166,12 +168,12 @@ void FitLinks(Scenario* s) {
 // gets the last node instead, or is removed if that would change its meaning.
 void FitTimeline(bool beyond, const FaultOrigins& origins, Scenario* s) {
   origins.Remove(&s->faults.timeline, [&](const FaultSpec& fault) {
-    return (IsChange(fault) && !CanChange(fault, *s)) ||
+    return (IsReconfiguration(fault) && !SupportsReconfiguration(fault, *s)) ||
            NamesMissingNode(fault, *s) ||
            (Kv(s->cluster).groups == 1 && WaitsForShard(fault));
   });
-  DropDependents(&s->faults.timeline);
-  DesignOf(*s).FitCommands(beyond, s);
+  DropOrphanedFaults(&s->faults.timeline);
+  DesignOf(*s).AdaptToCommands(beyond, s);
   for (FaultSpec& fault : s->faults.timeline) {
     for (Target* target : ReplaceableTargets(&fault)) {
       target->node = NearestExistingNode(target->node, *s);
@@ -180,8 +182,8 @@ void FitTimeline(bool beyond, const FaultOrigins& origins, Scenario* s) {
     fault.nodes.erase(same, fault.nodes.end());
   }
   origins.Remove(&s->faults.timeline,
-                 [](const FaultSpec& fault) { return IsLoop(fault.link); });
-  DropDependents(&s->faults.timeline);
+                 [](const FaultSpec& fault) { return IsSelfLink(fault.link); });
+  DropOrphanedFaults(&s->faults.timeline);
 }
 
 // Leases assume a maximum clock drift. Raises this maximum to the drift that
@@ -202,7 +204,7 @@ void WidenDriftBound(Scenario* s) {
 void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
                      Scenario* s) {
   const ReplicationSpec& base = Kv(fixed.base()).replication;
-  const bool raft = DesignOf(*s).facts().votes;
+  const bool raft = DesignOf(*s).facts().has_elections;
   if (!fixed.Has(raft ? "replication.raft.drift_bound"
                       : "replication.primary_backup.drift_bound"))
     return;
@@ -210,7 +212,7 @@ void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
       raft ? base.raft.drift_bound : base.primary_backup.drift_bound;
   for (FaultSpec& fault : s->faults.timeline) {
     if (fault.kind == FaultKind::kClockDrift &&
-        origins.Of(fault) != Origin::kWritten) {
+        origins.OriginOf(fault) != FaultOrigin::kUserScenario) {
       fault.rate = std::clamp(fault.rate, -bound, bound);
     }
   }
@@ -220,7 +222,7 @@ void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
 // drawn drift is halved instead, until the design keeps the same guarantees.
 void FitDrift(const FixedKeys& fixed, Scenario* s) {
   const auto at_risk = [](const Scenario& scenario) {
-    return MayViolate(scenario, {FaultKind::kClockDrift});
+    return AllowedViolations(scenario, {FaultKind::kClockDrift});
   };
   WidenDriftBound(s);
   const std::uint8_t with_wide_bound = at_risk(*s);
@@ -249,7 +251,7 @@ void FitDrift(const FixedKeys& fixed, Scenario* s) {
 void LimitToOneNodeDown(const FaultOrigins& origins,
                         std::vector<FaultSpec>* timeline) {
   if (absl::c_none_of(*timeline, LosesDisk)) return;
-  origins.Drop(Origin::kRolling, timeline);
+  origins.Drop(FaultOrigin::kRollingFailures, timeline);
 }
 
 // Partitions at fixed times may overlap, but the limits allow only one at a
@@ -262,8 +264,8 @@ void LimitToOnePartition(const FaultOrigins& origins,
            fault.trigger.kind == FaultTrigger::Kind::kAt;
   });
   if (cuts < 2) return;
-  origins.Drop(Origin::kOldLeaderRejoin, timeline);
-  origins.Drop(Origin::kChainMemberIsolation, timeline);
+  origins.Drop(FaultOrigin::kOldLeaderRejoin, timeline);
+  origins.Drop(FaultOrigin::kChainMemberIsolation, timeline);
 }
 
 // Removes disk damage if an acknowledged write may exist on only one disk.
@@ -319,8 +321,8 @@ void IsolateLostWriteFaults(const FaultOrigins& origins,
     return IsLostWrite(origins, f);
   };
   if (absl::c_none_of(*timeline, loses)) return;
-  origins.Drop(Origin::kLongNodeFailure, timeline);
-  origins.Drop(Origin::kRolling, timeline);
+  origins.Drop(FaultOrigin::kLongNodeFailure, timeline);
+  origins.Drop(FaultOrigin::kRollingFailures, timeline);
 }
 
 // If a log gets damaged, removes frozen clocks, stalls and failing disks.
@@ -348,7 +350,7 @@ void DropFaultsThatBlockMarkers(const FaultOrigins& origins, Scenario* s) {
            fault.kind == FaultKind::kIoHang ||
            fault.kind == FaultKind::kDiskFull;
   });
-  DropDependents(&timeline);
+  DropOrphanedFaults(&timeline);
 }
 
 // Leaves out faults after which a correct design can end in a state that the
@@ -372,15 +374,15 @@ void DropFalsePositiveFaults(const FixedKeys& fixed,
   origins.Remove(&s->faults.timeline, [](const FaultSpec& fault) {
     return fault.kind == FaultKind::kIoError;
   });
-  DropDependents(&s->faults.timeline);
+  DropOrphanedFaults(&s->faults.timeline);
 }
 
-void KeepWithinContract(const FixedKeys& fixed, const FaultOrigins& origins,
-                        Scenario* s) {
+void DropUntoleratedFaults(const FixedKeys& fixed, const FaultOrigins& origins,
+                           Scenario* s) {
   // A design survives a kind of fault if it guarantees that the replicas
   // converge after the fault.
   const auto survives = [s](FaultKind kind) {
-    return (MayViolate(*s, {kind}) & kConv) == 0;
+    return (AllowedViolations(*s, {kind}) & kConv) == 0;
   };
   for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
     if (!survives(kind)) fault->weight = 0;
@@ -390,7 +392,7 @@ void KeepWithinContract(const FixedKeys& fixed, const FaultOrigins& origins,
     const bool lost = LosesDisk(fault) && s->cluster.nodes == 1;
     return lost || !survives(fault.kind);
   });
-  DropDependents(&s->faults.timeline);
+  DropOrphanedFaults(&s->faults.timeline);
   LimitToOneCorruptDisk(origins, &s->faults.timeline);
   LimitToOneNodeDown(origins, &s->faults.timeline);
   ProtectSingleCopies(origins, s);
@@ -415,7 +417,7 @@ void DropOverlappingNodeFailures(const FaultOrigins& origins,
   };
   for (std::size_t i = timeline->size(); i-- > 0;) {
     const FaultSpec& absence = (*timeline)[i];
-    if (origins.Of(absence) != Origin::kLongNodeFailure) continue;
+    if (origins.OriginOf(absence) != FaultOrigin::kLongNodeFailure) continue;
     const bool overlaps =
         absl::c_any_of(*timeline, [&](const FaultSpec& other) {
           return &other != &absence && fails(other) &&
@@ -431,20 +433,21 @@ void DropOverlappingNodeFailures(const FaultOrigins& origins,
 void ReconcileFaults(const SwarmOptions& options, const FixedKeys& fixed,
                      const FaultOrigins& origins, Scenario* s) {
   FitLinks(s);
-  FitTimeline(options.beyond, origins, s);
+  FitTimeline(options.beyond_tolerance, origins, s);
   DropUndetectableLostWrites(origins, s);
   DropOverlappingNodeFailures(origins, &s->faults.timeline);
   if (s->faults.random) LimitToOnePartition(origins, &s->faults.timeline);
-  if (s->cluster.nodes == 1) FitOneNode(origins, &s->faults.timeline);
+  if (s->cluster.nodes == 1)
+    FitFaultsToSingleNode(origins, &s->faults.timeline);
   if (!s->faults.random) return;
   RandomFaultsSpec& random = *s->faults.random;
-  if (s->cluster.nodes == 1) FitOneNode(&random);
+  if (s->cluster.nodes == 1) FitFaultsToSingleNode(&random);
   if (NearestExistingNode(NodeId(kConfigNodeBase + 1), *s) == kNoNode)
     random.config = 0;
-  if (options.beyond && s->cluster.nodes > 1) {
+  if (options.beyond_tolerance && s->cluster.nodes > 1) {
     random.at_most.down = {false, s->cluster.nodes};
   }
-  if (!options.beyond) KeepWithinContract(fixed, origins, s);
+  if (!options.beyond_tolerance) DropUntoleratedFaults(fixed, origins, s);
   const auto kinds = RandomKindsOf(&random);
   const bool any =
       absl::c_any_of(kinds, [](const auto& k) { return k.second->weight > 0; });

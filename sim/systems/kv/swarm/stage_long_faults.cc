@@ -12,11 +12,11 @@ namespace {
 using Trigger = FaultTrigger::Kind;
 
 // An operator's command that makes `node` the leader.
-FaultSpec Handover(const Target& node, const Scenario& s) {
-  const bool votes = DesignOf(s).facts().votes;
-  FaultSpec order =
-      Instant("handover", votes ? FaultKind::kMembership : FaultKind::kConfig);
-  if (votes) order.membership = MembershipAction::kTransferLeader;
+FaultSpec LeaderTransferCommand(const Target& node, const Scenario& s) {
+  const bool votes = DesignOf(s).facts().has_elections;
+  FaultSpec order = InstantFault(
+      "handover", votes ? FaultKind::kMembership : FaultKind::kConfig);
+  if (votes) order.membership_action = MembershipAction::kTransferLeader;
   order.nodes = {node};
   return order;
 }
@@ -24,9 +24,10 @@ FaultSpec Handover(const Target& node, const Scenario& s) {
 // Replaces the timeline by one long fault of a node or a minority. Returns the
 // run.length that it needs.
 Nanos DrawLongFault(Draw* draw, const NemesisFacts& facts, Scenario* s) {
-  const auto node = Target::Node(NodeId(draw->Count(1, s->cluster.nodes)));
-  const bool leader = draw->Percent(50) && facts.has_leader;
-  const bool minority = draw->Percent(20);
+  const auto node =
+      Target::Node(NodeId(draw->CountBetween(1, s->cluster.nodes)));
+  const bool leader = draw->PercentChance(50) && facts.has_leader;
+  const bool minority = draw->PercentChance(20);
   const Target victim = minority ? Target::Of(Role::kMinority)
                         : leader ? Target::Of(Role::kLeader)
                                  : node;
@@ -34,7 +35,7 @@ Nanos DrawLongFault(Draw* draw, const NemesisFacts& facts, Scenario* s) {
   fault.trigger.at = draw->Between(1000, 3000) * kMillisecond;
   // In some runs, short faults come first, so that the long one meets a cluster
   // that has not recovered yet.
-  if (draw->Percent(40)) {
+  if (draw->PercentChance(40)) {
     s->faults.random->until = fault.trigger.at;
   } else {
     DisableRandomFaults(s);
@@ -46,8 +47,8 @@ Nanos DrawLongFault(Draw* draw, const NemesisFacts& facts, Scenario* s) {
 }  // namespace
 
 void StageLongFault(std::uint64_t seed, Scenario* s) {
-  Draw draw = StageDraw(seed);
-  const Nanos length = DrawLongFault(&draw, FactsOf(*s), s);
+  Draw draw = DrawForStagedFaults(seed);
+  const Nanos length = DrawLongFault(&draw, DesignNemesisFacts(*s), s);
   // An index must also be built while a node is missing.
   if (s->workload.index_at > 0) {
     s->workload.index_at += s->faults.timeline[0].trigger.at;
@@ -56,12 +57,13 @@ void StageLongFault(std::uint64_t seed, Scenario* s) {
 }
 
 void StageLostSuccessor(std::uint64_t seed, Scenario* s) {
-  Draw draw = StageDraw(seed);
-  const auto node = Target::Node(NodeId(draw.Count(1, s->cluster.nodes)));
-  FaultSpec fault = LongFault(&draw, node, FactsOf(*s));
-  FaultSpec handover = Handover(node, *s);
+  Draw draw = DrawForStagedFaults(seed);
+  const auto node =
+      Target::Node(NodeId(draw.CountBetween(1, s->cluster.nodes)));
+  FaultSpec fault = LongFault(&draw, node, DesignNemesisFacts(*s));
+  FaultSpec handover = LeaderTransferCommand(node, *s);
   const Nanos at = draw.Between(1500, 3000) * kMillisecond;
-  if (draw.Percent(50)) {
+  if (draw.PercentChance(50)) {
     fault.trigger.at = at;
     TriggerAfter(fault, Trigger::kFault, draw.Between(0, 500) * kMillisecond,
                  &handover);
@@ -75,18 +77,18 @@ void StageLostSuccessor(std::uint64_t seed, Scenario* s) {
 }
 
 void StageSlowUpgrade(std::uint64_t seed, Scenario* s) {
-  Draw draw = StageDraw(seed);
+  Draw draw = DrawForStagedFaults(seed);
   const std::uint32_t nodes = s->cluster.nodes;
-  const std::uint32_t first = draw.Count(0, nodes - 1);
+  const std::uint32_t first = draw.CountBetween(0, nodes - 1);
   const auto node = [&](std::uint32_t i) {
     return Target::Node(NodeId(1 + (first + i) % nodes));
   };
   DisableRandomFaults(s);
-  Nanos at = draw.Moment(kSecond);
+  Nanos at = draw.FaultTime(kSecond);
   const auto restart = [&](std::uint32_t i) {
     const Nanos down = draw.Between(20, 300) * kMillisecond;
-    FaultSpec crash =
-        Fault(absl::StrCat("upgrade-", i + 1), FaultKind::kCrash, down);
+    FaultSpec crash = FaultWithDuration(absl::StrCat("upgrade-", i + 1),
+                                        FaultKind::kCrash, down);
     crash.nodes = {node(i)};
     crash.trigger.at = at;
     s->faults.timeline.push_back(std::move(crash));
@@ -94,11 +96,11 @@ void StageSlowUpgrade(std::uint64_t seed, Scenario* s) {
   };
   for (std::uint32_t i = 0; i + 1 < nodes; ++i) restart(i);
   // Only a leader with the new version asks for the versions of the others.
-  FaultSpec handover = Handover(node(0), *s);
+  FaultSpec handover = LeaderTransferCommand(node(0), *s);
   handover.trigger.at = at + kSecond;
   s->faults.timeline.push_back(std::move(handover));
-  at += draw.Between(2 * kSecond, FactsOf(*s).long_fault);
-  if (draw.Percent(75)) restart(nodes - 1);
+  at += draw.Between(2 * kSecond, DesignNemesisFacts(*s).long_fault_duration);
+  if (draw.PercentChance(75)) restart(nodes - 1);
   ExtendRun(at + kSecond, s);
 }
 

@@ -13,7 +13,7 @@ namespace wringer::sim {
 namespace {
 
 // The latest time at which the scenario begins a fault or changes its load.
-Nanos LastPlanned(const Scenario& s) {
+Nanos LastPlannedEventTime(const Scenario& s) {
   Nanos last = s.workload.index_at;
   if (s.faults.random) last = std::max(last, s.faults.random->from);
   for (const FaultSpec& fault : s.faults.timeline) {
@@ -51,7 +51,7 @@ void TruncateToRunLength(Scenario* s) {
   std::erase_if(s->faults.timeline, [length](const FaultSpec& fault) {
     return fault.trigger.at >= length;
   });
-  swarm::DropDependents(&s->faults.timeline);
+  swarm::DropOrphanedFaults(&s->faults.timeline);
   std::erase_if(s->workload.changes, [length](const LoadChange& change) {
     return change.at >= length;
   });
@@ -119,7 +119,8 @@ class ScenarioDraft {
 
   void KeepFixedKeys() {
     if (options_.model) Kv(s_).replication.model = *options_.model;
-    if (LastPlanned(base_) >= s_.run.length) s_.run.length = base_.run.length;
+    if (LastPlannedEventTime(base_) >= s_.run.length)
+      s_.run.length = base_.run.length;
     fixed_.Restore(&s_);
   }
 
@@ -144,8 +145,8 @@ class ScenarioDraft {
     feature.set_options(seed_, &wanted);
     for (const std::string& path : fixed_.Restore(&wanted)) {
       const System& system = SystemOf(s_);
-      if ((feature_was_chosen_ || !system.IsEnvironment(path)) &&
-          !system.IsUnused(s_, path)) {
+      if ((feature_was_chosen_ || !system.IsEnvironmentSetting(path)) &&
+          !system.IsUnusedSetting(s_, path)) {
         Conflict(path);
       }
     }
@@ -158,7 +159,7 @@ class ScenarioDraft {
     const std::vector<FaultSpec>& written = base_.faults.timeline;
     origins_.NoteWritten(written);
     const auto is_written = [this](const FaultSpec& fault) {
-      return origins_.Of(fault) == swarm::Origin::kWritten;
+      return origins_.OriginOf(fault) == swarm::FaultOrigin::kUserScenario;
     };
     std::erase_if(timeline, is_written);  // generated ones with the same id
     timeline.insert(timeline.begin(), written.begin(), written.end());
@@ -171,7 +172,7 @@ class ScenarioDraft {
   }
 
   void Fit(absl::FunctionRef<void(Scenario*)> fit) {
-    Conflict(fixed_.Fit(fit, &s_));
+    Conflict(fixed_.AdjustUnfixedKeys(fit, &s_));
   }
 
   void Conflict(const std::string& path) {

@@ -33,7 +33,7 @@ struct Feature;
 struct SwarmOptions {
   // Also generate faults that the design need not survive: a majority
   // down, clocks beyond the assumed drift, damage on several nodes.
-  bool beyond = false;
+  bool beyond_tolerance = false;
   std::optional<ReplicationModel> model{};  // if set, always use this model
   const Feature* feature = nullptr;         // if set, always use this feature
 };

@@ -26,7 +26,7 @@ using reports::Transaction;
 using reports::TxnAccess;
 
 // How far the fault has moved a wall clock by the time `at`, at most.
-Nanos ShiftOf(const LedgerEntry& entry, Nanos at) {
+Nanos MaxClockShift(const LedgerEntry& entry, Nanos at) {
   if (!entry.fired || entry.fired_at > at) return 0;
   const Nanos lasted =
       (entry.ended_at < 0 ? at : std::min(at, entry.ended_at)) - entry.fired_at;
@@ -67,7 +67,7 @@ class ExpiryChecker {
         history_(run.history),
         linearizable_(linearizable),
         only_purge_(scenario.workload.ttl == 0 && Kv(run).purge.tombstones > 0),
-        spread_(WallClockSpread(scenario, run.ended)) {
+        spread_(WallClockSpread(scenario, run.ended_at)) {
     if (only_purge_) result_.name = "deleted keys are purged";
   }
 
@@ -98,17 +98,17 @@ class ExpiryChecker {
       if (linearizable_ && read.strong) CheckNotResurrected(read);
     }
     for (const ExpiryRead& read : Kv(run_).expiry_reads) {
-      if (read.expires) {
+      if (read.expires_at) {
         CheckExpiringPut(read);
       } else if (linearizable_ && read.strong &&
-                 read.saw == ExpiryRead::Observed::kNothing) {
+                 read.observed == ExpiryRead::Observed::kNothing) {
         CheckMissed(read);
       }
     }
     for (const auto& [key, tag] : run_.txn_versions) CheckAtEnd({key, tag});
     CheckPurged();
     Summarize();
-    Finish(&result_);
+    SortAndTrimFindings(&result_);
     return std::move(result_);
   }
 
@@ -132,7 +132,7 @@ class ExpiryChecker {
       for (const TxnAccess& access : txn.accesses) {
         keys_.emplace(history_.key_name(access.key), access.key);
         if (!access.reads) continue;
-        reads.push_back({{access.key, access.seen},
+        reads.push_back({{access.key, access.observed_tag},
                          access.expired,
                          true,
                          txn.client,
@@ -142,9 +142,10 @@ class ExpiryChecker {
       }
     }
     for (const ExpiryRead& read : Kv(run_).expiry_reads) {
-      if (read.saw == ExpiryRead::Observed::kNothing || read.expires) continue;
+      if (read.observed == ExpiryRead::Observed::kNothing || read.expires_at)
+        continue;
       reads.push_back({{keys_.at(read.key), read.version},
-                       read.saw == ExpiryRead::Observed::kExpired,
+                       read.observed == ExpiryRead::Observed::kExpired,
                        read.strong,
                        read.client,
                        read.called,
@@ -171,20 +172,21 @@ class ExpiryChecker {
 
   // The key was written once, with an expiry time that its client chose.
   void CheckExpiringPut(const ExpiryRead& read) {
-    if (read.saw == ExpiryRead::Observed::kNothing || read.version == 0) return;
+    if (read.observed == ExpiryRead::Observed::kNothing || read.version == 0)
+      return;
     const Version version{{}, read.version};
-    const bool expired = read.saw == ExpiryRead::Observed::kExpired;
+    const bool expired = read.observed == ExpiryRead::Observed::kExpired;
     if (expired && checked_.insert(version).second) ++result_.coverage;
-    const Nanos error = expired ? *read.expires - read.returned.ns
-                                : read.called.ns - *read.expires;
+    const Nanos error = expired ? *read.expires_at - read.returned.ns
+                                : read.called.ns - *read.expires_at;
     if (!IsWrong(version, error, read.returned.ns, expired ? &early_ : &late_))
       return;
     reports::Finding finding{.kind = expired ? "early-expiry" : "late-expiry",
                              .key_text = read.key};
     finding.at_ns = read.returned.ns;
     finding.AddSentence("client ", read.client, " wrote ", read.key,
-                        " with the expiry time ", TimestampText(*read.expires),
-                        ".");
+                        " with the expiry time ",
+                        TimestampText(*read.expires_at), ".");
     finding.AddSentence(
         "Its get from ", TimestampText(read.called.ns), " to ",
         TimestampText(read.returned.ns),
@@ -199,7 +201,7 @@ class ExpiryChecker {
   Nanos ShiftAt(Nanos at) const {
     Nanos shift = 0;
     for (const LedgerEntry& entry : run_.ledger.entries()) {
-      shift += ShiftOf(entry, at);
+      shift += MaxClockShift(entry, at);
     }
     return shift;
   }
@@ -273,13 +275,14 @@ class ExpiryChecker {
   // A write without a response may have been executed during that time, and a
   // clock that was moved may need longer. Such values are not checked.
   void CheckAtEnd(const Version& version) {
-    const Nanos end = run_.ended - run_.load_began;
-    if (Kv(run_).txn_expired.contains(version.first)) {
+    const Nanos end = run_.ended_at - run_.load_began;
+    if (Kv(run_).expired_txn_keys.contains(version.first)) {
       if (!expired_.contains(version)) CheckNotEarly(version, end);
       return;
     }
     const auto found = writers_.find(version.second);
-    if (run_.end != RunEnd::kCompleted || found == writers_.end()) return;
+    if (run_.end_reason != RunEnd::kCompleted || found == writers_.end())
+      return;
     const Transaction& writer = *found->second;
     if (writer.ttl_ns == 0 || writer.outcome != reports::Outcome::kOk) return;
     const Nanos shift = ShiftAt(end);
@@ -290,9 +293,9 @@ class ExpiryChecker {
   }
 
   void CheckPurged() {
-    for (const std::string& key : Kv(run_).purge.left) {
+    for (const std::string& key : Kv(run_).purge.unpurged_keys) {
       reports::Finding finding{.kind = "no-purge", .key_text = key};
-      finding.at_ns = run_.ended - run_.load_began;
+      finding.at_ns = run_.ended_at - run_.load_began;
       finding.AddSentence("The replicas were allowed to purge ",
                           Pluralize(Kv(run_).purge.tombstones, "tombstone"),
                           ". At ", TimestampText(finding.at_ns),
@@ -341,10 +344,10 @@ class ExpiryChecker {
 
   // Names the fault that has moved a clock furthest.
   std::string ClockFaults() const {
-    const Nanos end = run_.ended - run_.load_began;
+    const Nanos end = run_.ended_at - run_.load_began;
     const LedgerEntry& worst = *absl::c_max_element(
         run_.ledger.entries(), [end](const auto& a, const auto& b) {
-          return ShiftOf(a, end) < ShiftOf(b, end);
+          return MaxClockShift(a, end) < MaxClockShift(b, end);
         });
     const FaultKind kind = worst.fault.kind;
     return absl::StrCat("the clock of ", worst.target,
@@ -355,9 +358,9 @@ class ExpiryChecker {
 
   void Add(reports::Finding finding, const Transaction& writer, Nanos at,
            std::string seen, Slice rule) {
-    Complete(history_, &finding);
+    CompleteFinding(history_, &finding);
     finding.at_ns = at;
-    finding.calls = {writer.op_id};
+    finding.proof_op_ids = {writer.op_id};
     finding.AddSentence("client ", writer.client, " began to write ",
                         reports::VersionText(writer.op_id), " to ",
                         finding.key_text, " at ", TimestampText(writer.call_ns),

@@ -22,20 +22,20 @@ RuleResult JudgeConflicts(const Scenario& scenario, const Ledger& ledger,
                           const WriteConflicts& conflicts) {
   const CopyGuarantees copies = DesignOf(scenario).GuaranteesOfCopies(scenario);
   const bool merges =
-      Kv(scenario).replication.quorum.versions == VersionScheme::kMerge;
+      Kv(scenario).replication.quorum.versions == VersionScheme::kMergeCrdts;
   const bool disks_failed =
       absl::c_any_of(ledger.entries(), [&](const LedgerEntry& entry) {
         const std::optional<FaultKind> kind = EffectiveKind(entry);
         if (!kind) return false;
         return CorruptsDisk(*kind) ||
-               (InfoOf(*kind).breaks == FaultClass::kPowerLoss &&
+               (InfoOf(*kind).fault_class == FaultClass::kPowerLoss &&
                 !copies.synced);
       });
-  const bool broken = conflicts.lost + conflicts.revived > 0 ||
+  const bool broken = conflicts.lost + conflicts.resurrected > 0 ||
                       (merges && conflicts.changes_wrong() > 0);
   RuleResult result{Rule::kConflict};
   if (broken || conflicts.dropped > 0) result.status = RuleStatus::kViolated;
-  if (!copies.keeps_concurrent) {
+  if (!copies.keeps_siblings) {
     result.waiver = Waiver::kWeakDesign;
   } else if (disks_failed && conflicts.dropped == 0) {
     result.waiver = Waiver::kBeyondDesign;
@@ -57,8 +57,8 @@ std::uint8_t KvInspector::MayViolateAfter(const Scenario& scenario,
   }
   // A replicated log that must stop for lack of entries does not promise them.
   if (DesignOf(scenario).facts().has_log && CorruptsDisk(entry.fault.kind) &&
-      result.stuck_waived && !result.converged_after &&
-      Kv(result).lost_by_logs) {
+      result.stuck_waiver && !result.converged_after &&
+      Kv(result).writes_lost_from_replicas) {
     return kDur;
   }
   // A failed sync drops unsynced writes, as a power loss does.
@@ -67,7 +67,7 @@ std::uint8_t KvInspector::MayViolateAfter(const Scenario& scenario,
                       entry.fault.on.journal) &&
                      !SyncsBeforeAck(Kv(scenario).wal) &&
                      !DesignOf(scenario).facts().has_log;
-  return drops ? MayViolate(scenario, {FaultKind::kPowerLoss}) : 0;
+  return drops ? AllowedViolations(scenario, {FaultKind::kPowerLoss}) : 0;
 }
 
 void KvInspector::ChooseChecks(const Scenario& scenario, const RunResult&,
@@ -98,34 +98,37 @@ void KvInspector::AddChecks(const Scenario& scenario, const RunResult& result,
 
 void KvInspector::AddLostWrites(const RunResult& result, Checks* checks) const {
   const KvResult& own = Kv(result);
-  if (own.lost_by_logs)
-    AddLostByLogs(result.history, *own.lost_by_logs, checks);
-  if (own.conflicts) CorrectByConflicts(*own.conflicts, checks);
+  if (own.writes_lost_from_replicas)
+    AddWritesLostFromReplicas(result.history, *own.writes_lost_from_replicas,
+                              checks);
+  if (own.conflicts) AdjustForWriteConflicts(*own.conflicts, checks);
 }
 
 Inspector::Checks KvInspector::CheckUnwaived(
     const RunResult& result, Nanos from, const reports::CheckOptions& options,
     Coverage* coverage) const {
-  if (!ForksExplain(result)) {
+  if (!ForksDetermineWaivers(result)) {
     return Inspector::CheckUnwaived(result, from, options, coverage);
   }
-  const reports::History rest = WithoutWaived(from, result, coverage);
+  const reports::History rest = WithoutWaivedResponses(from, result, coverage);
   Checks checks = reports::CheckHistory(rest, options);
   if (!Kv(result).term_reused)
-    AddLostByLogs(rest, UnexplainedLosses(result), &checks);
+    AddWritesLostFromReplicas(rest, UnexplainedLosses(result), &checks);
   return checks;
 }
 
-void KvInspector::Complete(const Scenario& scenario, const RunResult& result,
-                           Verdict* verdict) const {
+void KvInspector::CompleteVerdict(const Scenario& scenario,
+                                  const RunResult& result,
+                                  Verdict* verdict) const {
   const KvResult& own = Kv(result);
-  if (own.lost_by_logs) ExplainByLogs(result, &verdict->checks);
+  if (own.writes_lost_from_replicas)
+    ExplainStaleReadsFromLogs(result, &verdict->checks);
   // In a leaderless group, OverlapOracle has compared each response with the
   // values that the owners held, even if faults waive it. So use its counts.
   std::optional<Coverage>& coverage = verdict->coverage;
-  if (own.copies && coverage && coverage->judged < coverage->responses) {
-    coverage = {.responses = own.copies->responses,
-                .judged = own.copies->judged};
+  if (own.copy_coverage && coverage && coverage->judged < coverage->responses) {
+    coverage = {.responses = own.copy_coverage->responses,
+                .judged = own.copy_coverage->judged};
   }
   if (own.conflicts) {
     verdict->rules.push_back(

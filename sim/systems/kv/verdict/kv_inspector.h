@@ -20,8 +20,8 @@ class KvInspector final : public Inspector {
   Checks CheckUnwaived(const RunResult& result, Nanos from,
                        const reports::CheckOptions& options,
                        Coverage* coverage) const override;
-  void Complete(const Scenario& scenario, const RunResult& result,
-                Verdict* verdict) const override;
+  void CompleteVerdict(const Scenario& scenario, const RunResult& result,
+                       Verdict* verdict) const override;
 };
 
 }  // namespace wringer::sim

@@ -27,7 +27,8 @@ std::vector<const LedgerEntry*> DataLossFaultsBetween(const RunResult& result,
                                                       const Operation& write,
                                                       Nanos until) {
   const auto at = [](const LedgerEntry& entry) {
-    return InfoOf(entry.fault.kind).at_end ? entry.ended_at : entry.fired_at;
+    return InfoOf(entry.fault.kind).takes_effect_at_end ? entry.ended_at
+                                                        : entry.fired_at;
   };
   std::vector<const LedgerEntry*> takers;
   for (const LedgerEntry& entry : result.ledger.entries()) {
@@ -53,7 +54,7 @@ bool LeaderChanged(const History& history, const Operation& write,
     if (Slice(leader.node) == node) {
       if (leader.from_ns <= write.return_ns) replaced[leader.group] = false;
     } else if (leader.from_ns <= until && replaced.contains(leader.group) &&
-               leader.term > write.place.term) {
+               leader.term > write.log_position.term) {
       replaced[leader.group] = true;
     }
   }
@@ -62,7 +63,7 @@ bool LeaderChanged(const History& history, const Operation& write,
 
 std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
   const History& history = result.history;
-  const Operation& write = history.op(finding.victim_op);
+  const Operation& write = history.op(finding.missed_write);
   const Nanos until = finding.proof_op == reports::kNoOp
                           ? result.load_ended
                           : history.op(finding.proof_op).return_ns;
@@ -70,7 +71,7 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
   const auto takers = DataLossFaultsBetween(result, write, until);
   if (takers.empty()) {
     return absl::StrCat(version, " was lost: ",
-                        !write.place.present() ? "no replica kept it."
+                        !write.log_position.present() ? "no replica kept it."
                         : LeaderChanged(history, write, until)
                             ? "the next leader did not have it."
                             : "the leader did not keep it.");
@@ -93,7 +94,7 @@ std::string WhyLost(const RunResult& result, const reports::Finding& finding) {
 
 // True if `op` reads at a level that must see all earlier acknowledged writes.
 bool MustSeeAllWrites(const Operation& op) {
-  return op.Observes() && op.tag_known &&
+  return op.ObservesVersion() && op.tag_known &&
          (op.kind != reports::OpKind::kGet ||
           op.read_delivered >= reports::ReadLevel::kLeader);
 }
@@ -102,14 +103,14 @@ bool MustSeeAllWrites(const Operation& op) {
 // call_seq of each write to its return_seq.
 using Unnoticed = std::multimap<std::uint64_t, std::uint64_t>;
 
-reports::Finding LostFinding(const reports::History& history,
-                             reports::OpIndex lost) {
+reports::Finding LostWriteFinding(const reports::History& history,
+                                  reports::OpIndex lost) {
   const Operation& write = history.op(lost);
-  const bool leaderless = !write.place.present();
+  const bool leaderless = !write.log_position.present();
   reports::Finding finding{.kind = "lost-ack", .key = write.key};
-  finding.victim_op = lost;
+  finding.missed_write = lost;
   finding.ops.push_back(lost);
-  reports::Complete(history, &finding);
+  reports::CompleteFinding(history, &finding);
   reports::SetVisibleAtEnd(history, &finding);
   finding.explanation = {
       absl::StrCat(reports::ClientText(write), "'s ",
@@ -117,7 +118,7 @@ reports::Finding LostFinding(const reports::History& history,
                    reports::OutcomeText(history, write), " at ",
                    reports::TimestampText(write.return_ns),
                    leaderless ? "." : ", as entry ",
-                   leaderless ? "" : absl::StrCat(write.place.entry()),
+                   leaderless ? "" : absl::StrCat(write.log_position.entry()),
                    leaderless ? "" : " of the log."),
       absl::StrCat(leaderless
                        ? "No replica kept it until a later write replaced it. "
@@ -135,24 +136,26 @@ bool MentionsKey(const CheckResult& check, reports::KeyId key) {
   });
 }
 
-void AddLost(const reports::History& history,
-             const std::vector<reports::OpIndex>& lost, CheckResult* check) {
+void AddLostWriteFindings(const reports::History& history,
+                          const std::vector<reports::OpIndex>& lost,
+                          CheckResult* check) {
   // Reports only the last lost write of each key; it overwrote the earlier
   // ones.
   for (auto write = lost.rbegin(); write != lost.rend(); ++write) {
     if (check->findings.size() >= CheckResult::kMaxFindings) break;
     if (!MentionsKey(*check, history.op(*write).key)) {
-      check->findings.push_back(LostFinding(history, *write));
+      check->findings.push_back(LostWriteFinding(history, *write));
     }
   }
-  const bool by_logs = history.op(lost.front()).place.present();
-  check->noticed = std::max(check->noticed, CountObservedLosses(history, lost));
+  const bool by_logs = history.op(lost.front()).log_position.present();
+  check->observed_losses =
+      std::max(check->observed_losses, CountObservedLosses(history, lost));
   check->status = CheckStatus::kViolated;
   check->violations = std::max<std::uint64_t>(check->violations, lost.size());
   check->summary = absl::StrCat(lost.size(), " of ", check->coverage,
                                 " acknowledged writes, according to the ",
                                 by_logs ? "logs" : "stores", "; ",
-                                check->noticed, " observed by clients");
+                                check->observed_losses, " observed by clients");
 }
 
 }  // namespace
@@ -193,15 +196,17 @@ std::uint64_t CountObservedLosses(const History& history,
   return noticed;
 }
 
-void ExplainByLogs(const RunResult& result,
-                   std::vector<reports::CheckResult>* checks) {
-  const std::vector<OpIndex>& lost = *Kv(result).lost_by_logs;  // ascending
+void ExplainStaleReadsFromLogs(const RunResult& result,
+                               std::vector<reports::CheckResult>* checks) {
+  // Ascending.
+  const std::vector<OpIndex>& lost = *Kv(result).writes_lost_from_replicas;
   for (reports::CheckResult& check : *checks) {
     for (reports::Finding& finding : check.findings) {
-      if (finding.kind != "lost-ack" || finding.reason == 0) continue;
+      if (finding.kind != "lost-ack" || finding.cause_sentence_index == 0)
+        continue;
       const bool is_lost =
-          std::binary_search(lost.begin(), lost.end(), finding.victim_op);
-      std::string& reason = finding.explanation[finding.reason];
+          std::binary_search(lost.begin(), lost.end(), finding.missed_write);
+      std::string& reason = finding.explanation[finding.cause_sentence_index];
       if (is_lost) {
         reason = WhyLost(result, finding);
         continue;
@@ -209,19 +214,19 @@ void ExplainByLogs(const RunResult& result,
       finding.kind = "stale-read";
       reason = absl::StrCat(
           "At the end the replicas have ",
-          reports::VersionText(result.history.op(finding.victim_op).op_id),
+          reports::VersionText(result.history.op(finding.missed_write).op_id),
           " or a later write, but the read returned an older version.");
     }
   }
 }
 
-void CorrectByConflicts(const WriteConflicts& conflicts,
-                        std::vector<reports::CheckResult>* checks) {
+void AdjustForWriteConflicts(const WriteConflicts& conflicts,
+                             std::vector<reports::CheckResult>* checks) {
   for (reports::CheckResult& check : *checks) {
     const std::uint64_t lost = conflicts.all_lost();
     const bool judged = lost > 0 || check.status != CheckStatus::kNotApplicable;
     if (check.id != "lost-acks" || !judged) continue;
-    const std::uint64_t all = conflicts.answered + conflicts.changes;
+    const std::uint64_t all = conflicts.acknowledged + conflicts.changes;
     check.violations = lost;
     check.coverage = all;
     check.method = "versions at the end";
@@ -231,43 +236,44 @@ void CorrectByConflicts(const WriteConflicts& conflicts,
       continue;
     }
     check.status = CheckStatus::kHolds;
-    check.noticed = 0;
+    check.observed_losses = 0;
     check.findings.clear();
     check.notes.clear();
-    check.verified = all;
+    check.verified_writes = all;
     check.summary = reports::VerifiedText(check);
   }
 }
 
 std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result) {
   absl::flat_hash_set<OpId> unexplained;
-  for (const LogForks::Dropped& dropped : Kv(result).forks->dropped) {
-    if (!dropped.by_failover && !dropped.repeated)
+  for (const LogForks::DroppedOp& dropped : Kv(result).forks->dropped) {
+    if (!dropped.by_failover && !dropped.was_duplicate)
       unexplained.insert(dropped.op);
   }
   std::vector<reports::OpIndex> lost;
-  if (unexplained.empty() || !Kv(result).lost_by_logs) return lost;
-  for (const reports::OpIndex write : *Kv(result).lost_by_logs) {
+  if (unexplained.empty() || !Kv(result).writes_lost_from_replicas) return lost;
+  for (const reports::OpIndex write : *Kv(result).writes_lost_from_replicas) {
     const OpId op(result.history.op(write).op_id);
     if (unexplained.contains(op)) lost.push_back(write);
   }
   return lost;
 }
 
-void AddLostByLogs(const reports::History& history,
-                   const std::vector<reports::OpIndex>& lost,
-                   std::vector<CheckResult>* checks) {
-  const bool by_logs = absl::c_any_of(
-      history.ops(), [](const Operation& op) { return op.place.present(); });
+void AddWritesLostFromReplicas(const reports::History& history,
+                               const std::vector<reports::OpIndex>& lost,
+                               std::vector<CheckResult>* checks) {
+  const bool by_logs = absl::c_any_of(history.ops(), [](const Operation& op) {
+    return op.log_position.present();
+  });
   for (CheckResult& check : *checks) {
     if (check.id != "lost-acks") continue;
     if (!lost.empty()) {
-      AddLost(history, lost, &check);
+      AddLostWriteFindings(history, lost, &check);
     } else if (check.status != CheckStatus::kViolated && check.coverage > 0 &&
                by_logs) {
       // Even the writes that no client read are in the logs.
       check.status = CheckStatus::kHolds;
-      check.verified = check.coverage;
+      check.verified_writes = check.coverage;
       check.summary = reports::VerifiedText(check);
     } else if (check.status == CheckStatus::kNotApplicable &&
                check.coverage > 0) {

@@ -19,16 +19,16 @@ std::uint64_t CountObservedLosses(const reports::History& history,
                                   const std::vector<reports::OpIndex>& lost);
 
 // Updates the findings in which a client saw an old value: says whether the
-// newer write was lost, and why. REQUIRES: KvResult::lost_by_logs.
-void ExplainByLogs(const RunResult& result,
-                   std::vector<reports::CheckResult>* checks);
+// newer write was lost, and why. REQUIRES: KvResult::writes_lost_from_replicas.
+void ExplainStaleReadsFromLogs(const RunResult& result,
+                               std::vector<reports::CheckResult>* checks);
 
 // With several leaders, a read may return any of the concurrent values, so the
 // responses to clients do not show which writes are lost. This function
 // replaces the result of "lost-acks" by the losses found in the stores at the
 // end.
-void CorrectByConflicts(const WriteConflicts& conflicts,
-                        std::vector<reports::CheckResult>* checks);
+void AdjustForWriteConflicts(const WriteConflicts& conflicts,
+                             std::vector<reports::CheckResult>* checks);
 
 // Returns the acknowledged writes that are in no log at the end, although a
 // leader had them when its term began. No failover explains such a loss.
@@ -39,9 +39,9 @@ std::vector<reports::OpIndex> UnexplainedLosses(const RunResult& result);
 // adds `lost`, the acknowledged writes that no log has, to that check. If
 // `lost` is empty and writes were acknowledged, a check that had no reads to
 // judge now holds.
-void AddLostByLogs(const reports::History& history,
-                   const std::vector<reports::OpIndex>& lost,
-                   std::vector<reports::CheckResult>* checks);
+void AddWritesLostFromReplicas(const reports::History& history,
+                               const std::vector<reports::OpIndex>& lost,
+                               std::vector<reports::CheckResult>* checks);
 
 }  // namespace wringer::sim
 

@@ -22,17 +22,17 @@ class WaivedResponses {
  public:
   WaivedResponses(std::int64_t from_ns, const RunResult& result)
       : history_(result.history), from_ns_(from_ns) {
-    for (const LogForks::Dropped& dropped : Kv(result).forks->dropped) {
-      if (dropped.by_failover && dropped.takes_effect) {
+    for (const LogForks::DroppedOp& dropped : Kv(result).forks->dropped) {
+      if (dropped.by_failover && dropped.reapplied_after_fork) {
         retried_.insert(dropped.op.value());
       }
-      if (dropped.repeated) {
+      if (dropped.was_duplicate) {
         repeated_.insert(dropped.op.value());
       } else if (dropped.by_failover) {
         dropped_.insert(dropped.op.value());
       }
     }
-    const std::vector<Term>& kept = Kv(result).forks->kept;
+    const std::vector<Term>& kept = Kv(result).forks->surviving_terms;
     absl::flat_hash_set<reports::NameId> leaders;
     for (const NodeEvent& event : history_.node_events()) {
       if (event.kind == NodeEventKind::kFollower &&
@@ -125,7 +125,7 @@ class WaivedResponses {
 
 }  // namespace
 
-bool ForksExplain(const RunResult& result) {
+bool ForksDetermineWaivers(const RunResult& result) {
   const auto restored = [](const LedgerEntry& entry) {
     return entry.fault.kind == FaultKind::kOldDisk &&
            entry.effect.silent_losses > 0;
@@ -145,22 +145,22 @@ bool ForksExplain(const RunResult& result) {
   return Kv(result).forks.has_value();
 }
 
-History WithoutWaived(std::int64_t from_ns, const RunResult& result,
-                      Coverage* coverage) {
+History WithoutWaivedResponses(std::int64_t from_ns, const RunResult& result,
+                               Coverage* coverage) {
   const WaivedResponses waived(from_ns, result);
   History rest = result.history;
   *coverage = CoverageOf(rest, /*judged=*/true);
   for (reports::OpIndex i = 0; i < rest.size(); ++i) {
     Operation& op = rest.op(i);
     const bool has_guarantee = HasGuarantee(op);
-    if (waived.Repeats(op)) op.place = {};
+    if (waived.Repeats(op)) op.log_position = {};
     const bool lost_write = op.WriteAcknowledged() && waived.Drops(op);
     if (lost_write || waived.SucceedsLater(op)) {
       if (op.kind == reports::OpKind::kGet) op.kind = reports::OpKind::kDelete;
       op.outcome = Outcome::kUnknown;
       op.return_seq = reports::kNeverSeq;
-      op.place = {};  // the final log has another entry at that index
-    } else if (op.Observes() &&
+      op.log_position = {};  // the final log has another entry at that index
+    } else if (op.ObservesVersion() &&
                (waived.Drops(op) || waived.MayHaveReadFork(op))) {
       op.outcome = Outcome::kFail;
     } else {

@@ -30,7 +30,7 @@ namespace wringer::sim {
 // True if the entries that the logs lost (KvResult::forks) show which responses
 // are waived. False if these entries are unknown, or if an old-disk fault may
 // bring back data that a wipe or another old-disk fault has removed.
-bool ForksExplain(const RunResult& result);
+bool ForksDetermineWaivers(const RunResult& result);
 
 // Returns the history without the waived responses: a waived write gets an
 // unknown outcome, and a waived read counts as failed. Sets `*coverage`; only
@@ -38,9 +38,10 @@ bool ForksExplain(const RunResult& result);
 // fault that can waive a response. After a loss of data, a group may use a term
 // again, so that different entries have the same position. In that case the
 // returned history is cut at the first fault that destroyed data.
-// REQUIRES: ForksExplain(result).
-reports::History WithoutWaived(std::int64_t from_ns, const RunResult& result,
-                               Coverage* coverage);
+// REQUIRES: ForksDetermineWaivers(result).
+reports::History WithoutWaivedResponses(std::int64_t from_ns,
+                                        const RunResult& result,
+                                        Coverage* coverage);
 
 }  // namespace wringer::sim
 

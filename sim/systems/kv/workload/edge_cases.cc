@@ -60,8 +60,9 @@ std::string NameOfKey(const WorkloadSpec& spec, shard::Placement placement,
       return absl::StrCat("k", number);
     case 2:
       return absl::StrCat("k", number - 1, kSpecialBytes);
+    // All in one hash slot.
     default:
-      return absl::StrCat("k", number, "{tag}");  // all in one hash slot
+      return absl::StrCat("k", number, "{tag}");
   }
 }
 
@@ -73,9 +74,10 @@ std::string NameWithSuffix(const WorkloadSpec& spec, std::uint64_t number,
       Slice(name).substr(0, MaxKeyBytes(kStrictest) - suffix.size()), suffix);
 }
 
-void ShapeValue(const WorkloadSpec& spec, OpId id, std::string* value) {
+void ApplyValueEdgeCases(const WorkloadSpec& spec, OpId id,
+                         std::string* value) {
   if (!spec.edge_cases) return;
-  const std::uint64_t bits = Mix64(id.value() ^ Purpose("workload.shape"));
+  const std::uint64_t bits = Mix64(id.value() ^ PurposeId("workload.shape"));
   const char special = kSpecialBytes[(bits >> 8) % kSpecialBytes.size()];
   const std::size_t after_id = value->find(':') + 1;
   switch (bits % 16) {
@@ -99,11 +101,11 @@ void ShapeValue(const WorkloadSpec& spec, OpId id, std::string* value) {
   }
 }
 
-std::optional<std::size_t> LargeSize(const WorkloadSpec& spec,
-                                     std::uint64_t seed, OpId id) {
+std::optional<std::size_t> LargeValueSize(const WorkloadSpec& spec,
+                                          std::uint64_t seed, OpId id) {
   std::uint64_t size = spec.max_value_size.value_or(0);
   if (size <= spec.values.high) return std::nullopt;
-  RandomDraw draw(RandomKey(seed, Purpose("workload.large")), id.value());
+  RandomDraw draw(RandomKey(seed, PurposeId("workload.large")), id.value());
   if (draw.Below(kWritesPerLargeValue) != 0) return std::nullopt;
   if (spec.records) size = std::min(size, kLargestRecordText);
   if (draw.Below(4) == 0) return size;

@@ -29,12 +29,12 @@ std::string NameWithSuffix(const WorkloadSpec& spec, std::uint64_t number,
                            Slice suffix);
 
 // With `edge_cases`, makes one value in four empty, a single byte, or binary.
-void ShapeValue(const WorkloadSpec& spec, OpId id, std::string* value);
+void ApplyValueEdgeCases(const WorkloadSpec& spec, OpId id, std::string* value);
 
 // With `max_value_size`, returns the size of the value if the operation is one
 // of the few that write a large one.
-std::optional<std::size_t> LargeSize(const WorkloadSpec& spec,
-                                     std::uint64_t seed, OpId id);
+std::optional<std::size_t> LargeValueSize(const WorkloadSpec& spec,
+                                          std::uint64_t seed, OpId id);
 
 }  // namespace wringer::sim
 

@@ -28,12 +28,12 @@ struct ExpiryRead {
   std::string key{};
   reports::Moment called{};
   reports::Moment returned{};
-  Observed saw = Observed::kNothing;
+  Observed observed = Observed::kNothing;
   reports::Tag version = reports::kInitialTag;  // unless kNothing
   bool strong = false;  // it read at that level, or through the log
   // Set if ExpiryReader::Write wrote the key: when the value expires, on the
   // scenario's clock.
-  std::optional<Nanos> expires{};
+  std::optional<Nanos> expires_at{};
 };
 
 }  // namespace wringer::sim

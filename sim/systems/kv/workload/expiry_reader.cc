@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint64_t kReadAgain = std::uint64_t{1} << 58;
 // ExpiryReader::Write numbers its put and its gets in these bits.
 constexpr int kStepShift = 55;
-constexpr std::uint64_t kWriteEvery = 4;
+constexpr std::uint64_t kTtlWriteOneIn = 4;
 
 bool IsStrong(const wire::ReadLevel& level) {
   return level.kind == wire::ReadLevelKind::kStrong;
@@ -26,32 +26,32 @@ ExpiryReader::ExpiryReader(const Options& options, env::Env* env,
     : options_(options),
       env_(env),
       client_(client),
-      ask_(std::move(ask)),
+      send_request_(std::move(ask)),
       recorder_(recorder),
-      draws_(env->Stream(Purpose("workload.expiry"))) {}
+      random_(env->Stream(PurposeId("workload.expiry"))) {}
 
 void ExpiryReader::OnWritten(OpId writer, std::string key, Nanos ttl) {
   if (stopped_) return;
   const ReadPath last =
-      options_.through_log ? ReadPath::kBatch : ReadPath::kQuery;
-  const auto path = ReadPath(draws_.Between(0, std::int64_t(last)));
+      options_.reads_through_log ? ReadPath::kBatch : ReadPath::kQuery;
+  const auto path = ReadPath(random_.Between(0, std::int64_t(last)));
   const std::array<Nanos, 3> delays = DrawDelays(ttl);
   const OpId op(kReadAgain | writer.value());
   pending_[op] = {
       .read = {.path = path, .client = options_.client, .key = std::move(key)},
       .timer =
-          env_->fibers->ArmTimer(delays[draws_.Below(3)], this, op.value())};
+          env_->fibers->ArmTimer(delays[random_.Below(3)], this, op.value())};
 }
 
 std::array<Nanos, 3> ExpiryReader::DrawDelays(Nanos ttl) {
-  return {draws_.Between(0, ttl), ttl + draws_.Between(1, 8) * kMillisecond,
-          ttl + draws_.Between(8, 200) * kMillisecond};
+  return {random_.Between(0, ttl), ttl + random_.Between(1, 8) * kMillisecond,
+          ttl + random_.Between(8, 200) * kMillisecond};
 }
 
 // The first get may repair a replica that has missed the put, and the later
 // ones then read that copy.
 void ExpiryReader::Write(OpId put, Nanos ttl) {
-  if (stopped_ || draws_.Below(kWriteEvery) != 0) return;
+  if (stopped_ || random_.Below(kTtlWriteOneIn) != 0) return;
   std::uint64_t step = 0;
   const auto next_id = [&] {
     return OpId(kReadAgain | step++ << kStepShift | put.value());
@@ -63,12 +63,12 @@ void ExpiryReader::Write(OpId put, Nanos ttl) {
   operation.value = "x";
   operation.write_level = options_.write_level;
   operation.time = (env_->clock->Wall() + ttl) / kMillisecond;
-  pending_[operation.op] = {.writes = true};
+  pending_[operation.op] = {.is_put = true};
   for (const Nanos delay : DrawDelays(ttl)) {
     const OpId op = next_id();
     pending_[op] = {.read = {.client = options_.client,
                              .key = operation.key,
-                             .expires = recorder_->Now().ns + ttl},
+                             .expires_at = recorder_->Now().ns + ttl},
                     .timer = env_->fibers->ArmTimer(delay, this, op.value())};
   }
   client_->Submit(std::move(operation));
@@ -85,7 +85,7 @@ void ExpiryReader::Stop() {
 
 void ExpiryReader::OnTimer(std::uint64_t cookie) {
   const OpId op(cookie);
-  Pending& pending = pending_.at(op);
+  PendingOp& pending = pending_.at(op);
   pending.timer = {};
   ExpiryRead& read = pending.read;
   read.called = recorder_->Now();
@@ -108,17 +108,18 @@ void ExpiryReader::OnTimer(std::uint64_t cookie) {
 void ExpiryReader::Query(OpId op, const std::string& key) {
   query::Query query;
   query.keys = {key, key + '\0'};
-  ask_(query, op,
-       [this, op](const absl::StatusOr<query::QueryResult>& answer,
-                  wire::ReadLevel given) {
-         if (!answer.ok() || (answer->rows.empty() && answer->next)) {
-           pending_.erase(op);
-           return;
-         }
-         const bool found = !answer->rows.empty();
-         Finish(op, found, found ? answer->rows.front().tag : OpId{},
-                IsStrong(given));
-       });
+  send_request_(
+      query, op,
+      [this, op](const absl::StatusOr<query::QueryResult>& answer,
+                 wire::ReadLevel given) {
+        if (!answer.ok() || (answer->rows.empty() && answer->continue_after)) {
+          pending_.erase(op);
+          return;
+        }
+        const bool found = !answer->rows.empty();
+        Finish(op, found, found ? answer->rows.front().tag : OpId{},
+               IsStrong(given));
+      });
 }
 
 void ExpiryReader::SendToGroup(OpId op, const ExpiryRead& read) {
@@ -145,7 +146,7 @@ bool ExpiryReader::HandleCompletion(const client::Completion& completion) {
   const ReadPath path = found->second.read.path;
   if (path == ReadPath::kQuery) return false;  // its QueryRunner takes it
   const wire::ClientReply& reply = completion.reply;
-  if (completion.op_outcome != client::OpOutcome::kOk || found->second.writes) {
+  if (completion.op_outcome != client::OpOutcome::kOk || found->second.is_put) {
     pending_.erase(found);
   } else if (path == ReadPath::kRange) {
     const std::vector<txn::ReadItem> items =
@@ -168,7 +169,7 @@ void ExpiryReader::Finish(OpId op, bool found, OpId tag, bool strong) {
   read.returned = recorder_->Now();
   read.strong = strong;
   if (found || !IsAbsentTag(tag)) {
-    read.saw =
+    read.observed =
         found ? ExpiryRead::Observed::kValue : ExpiryRead::Observed::kExpired;
     read.version = wire::TagBeforeExpiry(tag).value();
   }

@@ -30,7 +30,7 @@ class ExpiryReader final : private env::TimerTarget {
     std::uint32_t client = 0;
     wire::ReadLevel read_level;
     wire::WriteLevel write_level;
-    bool through_log = true;  // also use ReadPath::kCas and kBatch
+    bool reads_through_log = true;  // also use ReadPath::kCas and kBatch
   };
   using SendRequest =
       std::function<void(const query::Query&, OpId, client::QueryRunner::Done)>;
@@ -52,10 +52,10 @@ class ExpiryReader final : private env::TimerTarget {
   void Stop();
 
  private:
-  struct Pending {
+  struct PendingOp {
     ExpiryRead read{};
     env::TimerId timer{};  // 0 once the read has begun
-    bool writes = false;   // it is a put instead
+    bool is_put = false;   // it is a put instead
   };
 
   void OnTimer(std::uint64_t cookie) override;
@@ -68,11 +68,11 @@ class ExpiryReader final : private env::TimerTarget {
   const Options options_;
   env::Env* const env_;
   client::ShardedClient* const client_;
-  const SendRequest ask_;
+  const SendRequest send_request_;
   Recorder* const recorder_;
-  RandomStream draws_;
+  RandomStream random_;
   bool stopped_ = false;
-  std::map<OpId, Pending> pending_;
+  std::map<OpId, PendingOp> pending_;
 };
 
 }  // namespace wringer::sim

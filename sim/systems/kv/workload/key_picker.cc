@@ -23,7 +23,7 @@ constexpr std::uint64_t SquareRoot(unsigned __int128 n) {
 }
 
 // 2^-(2^-k) for k = 1 .. 32 in units of 2^-62: repeated square roots of 1/2.
-constexpr std::array<std::uint64_t, 33> MakeRoots() {
+constexpr std::array<std::uint64_t, 33> MakeRootsOfHalf() {
   std::array<std::uint64_t, 33> roots{};
   roots[0] = std::uint64_t{1} << 61;
   for (std::size_t k = 1; k < roots.size(); ++k) {
@@ -31,7 +31,7 @@ constexpr std::array<std::uint64_t, 33> MakeRoots() {
   }
   return roots;
 }
-constexpr std::array<std::uint64_t, 33> kRoots = MakeRoots();
+constexpr std::array<std::uint64_t, 33> kRootsOfHalf = MakeRootsOfHalf();
 
 // The numbers in [0, count), sorted as decimal strings: 0, 1, 10, 11, 2, ...
 std::vector<std::uint64_t> InLexicographicOrder(std::uint64_t count) {
@@ -73,21 +73,21 @@ std::uint64_t Exp2NegFixed62(std::uint64_t x) {
   for (std::size_t k = 1; k <= 32; ++k) {
     if (((x >> (32 - k)) & 1) == 0) continue;
     result = static_cast<std::uint64_t>(
-        (static_cast<unsigned __int128>(result) * kRoots[k]) >> 62);
+        (static_cast<unsigned __int128>(result) * kRootsOfHalf[k]) >> 62);
   }
   return result >> whole;
 }
 
 KeyPicker::KeyPicker(const KeysSpec& spec) : count_(spec.count) {
   WR_CHECK(count_ > 0);
-  if (spec.pick.kind == KeyPick::Kind::kAscending) {
-    ascending_ = InLexicographicOrder(count_);
+  if (spec.pick.kind == KeyDistribution::Kind::kAscending) {
+    sorted_key_numbers_ = InLexicographicOrder(count_);
   }
-  if (spec.pick.kind != KeyPick::Kind::kZipf) return;
+  if (spec.pick.kind != KeyDistribution::Kind::kZipf) return;
   // Scale the weights down, so that their sum stays below 2^62.
   const int shift =
       std::numeric_limits<decltype(count_)>::digits - std::countl_zero(count_);
-  cumulative_.reserve(count_);
+  cumulative_weights_.reserve(count_);
   std::uint64_t sum = 0;
   for (std::uint64_t rank = 1; rank <= count_; ++rank) {
     const unsigned __int128 exponent =
@@ -96,19 +96,22 @@ KeyPicker::KeyPicker(const KeysSpec& spec) : count_(spec.count) {
     const std::uint64_t weight =
         Exp2NegFixed62(static_cast<std::uint64_t>(exponent)) >> shift;
     sum += std::max<std::uint64_t>(weight, 1);
-    cumulative_.push_back(sum);
+    cumulative_weights_.push_back(sum);
   }
 }
 
-// Always draws once, so that later draws do not depend on KeyPick::Kind.
+// Always draws once, so that later draws do not depend on
+// KeyDistribution::Kind.
 std::uint64_t KeyPicker::Pick(std::uint64_t operation, RandomDraw* draw) const {
-  if (cumulative_.empty()) {
+  if (cumulative_weights_.empty()) {
     const std::uint64_t drawn = draw->Below(count_);
-    return ascending_.empty() ? drawn : ascending_[operation % count_];
+    return sorted_key_numbers_.empty()
+               ? drawn
+               : sorted_key_numbers_[operation % count_];
   }
-  const std::uint64_t point = draw->Below(cumulative_.back());
-  const auto it = absl::c_upper_bound(cumulative_, point);
-  return static_cast<std::uint64_t>(it - cumulative_.begin());
+  const std::uint64_t point = draw->Below(cumulative_weights_.back());
+  const auto it = absl::c_upper_bound(cumulative_weights_, point);
+  return static_cast<std::uint64_t>(it - cumulative_weights_.begin());
 }
 
 }  // namespace wringer::sim

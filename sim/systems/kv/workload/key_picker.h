@@ -35,9 +35,9 @@ class KeyPicker {
   std::uint64_t count_;
   // The key numbers in the order of their names ("k10" sorts before "k9");
   // empty unless the keys ascend.
-  std::vector<std::uint64_t> ascending_;
+  std::vector<std::uint64_t> sorted_key_numbers_;
   // Zipf: cumulative weights, scaled so that the sum fits; empty if not zipf.
-  std::vector<std::uint64_t> cumulative_;
+  std::vector<std::uint64_t> cumulative_weights_;
 };
 
 }  // namespace wringer::sim

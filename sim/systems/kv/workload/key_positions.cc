@@ -6,8 +6,8 @@
 
 namespace wringer::sim {
 
-void KeyPositions::Note(const client::Completion& completion,
-                        shard::Placement placement) {
+void KeyPositions::RecordCompletion(const client::Completion& completion,
+                                    shard::Placement placement) {
   const client::Operation& request = completion.operation;
   txn::MultiRead read;
   txn::Step step;
@@ -18,23 +18,24 @@ void KeyPositions::Note(const client::Completion& completion,
   } else if (request.kind == wire::OpKind::kTxn) {
     WR_CHECK(txn::DecodeStep(request.value, &step).ok());
   }
-  Place place{.cookie = request.cookie};
+  RequestPosition place{.cookie = request.cookie};
   if (completion.op_outcome == client::OpOutcome::kOk) {
     place = {completion.group, completion.reply.position, request.epoch,
              request.cookie};
   }
-  const auto note = [&](OpId op, Use use, Slice key) {
-    Place& known =
+  const auto note = [&](OpId op, Access use, Slice key) {
+    RequestPosition& known =
         positions_[{op, use, std::string(shard::UserKey(placement, key))}];
     if (place.cookie >= known.cookie) known = place;
   };
-  for (const std::string& key : read.keys) note(request.op, Use::kRead, key);
-  for (const txn::Op& op : step.part.ops) note(op.op, Use::kWrite, op.key);
+  for (const std::string& key : read.keys) note(request.op, Access::kRead, key);
+  for (const txn::Op& op : step.part.ops) note(op.op, Access::kWrite, op.key);
 }
 
-KeyPositions::Place KeyPositions::Find(OpId op, Use use, Slice key) const {
+KeyPositions::RequestPosition KeyPositions::Find(OpId op, Access use,
+                                                 Slice key) const {
   const auto found = positions_.find({op, use, std::string(key)});
-  return found == positions_.end() ? Place{} : found->second;
+  return found == positions_.end() ? RequestPosition{} : found->second;
 }
 
 }  // namespace wringer::sim

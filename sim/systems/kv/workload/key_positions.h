@@ -17,22 +17,23 @@ namespace wringer::sim {
 class KeyPositions {
  public:
   // Any part of a batch counts as a write.
-  enum class Use : std::uint8_t { kRead, kWrite };
-  struct Place {
+  enum class Access : std::uint8_t { kRead, kWrite };
+  struct RequestPosition {
     GroupId group{};  // 0: unknown, because the last request has failed
-    LogPosition at{};
-    ShardEpoch routed{};
+    LogPosition position{};
+    ShardEpoch routing_epoch{};
     std::uint64_t cookie = 0;  // orders the requests of one operation
   };
 
   // Call it for each request that the operation has sent to a group.
-  void Note(const client::Completion& completion, shard::Placement placement);
+  void RecordCompletion(const client::Completion& completion,
+                        shard::Placement placement);
   // The place of the last request for the user key `key`. `op` is the id of the
   // read, or txn::Op::op of the write.
-  Place Find(OpId op, Use use, Slice key) const;
+  RequestPosition Find(OpId op, Access use, Slice key) const;
 
  private:
-  std::map<std::tuple<OpId, Use, std::string>, Place> positions_;
+  std::map<std::tuple<OpId, Access, std::string>, RequestPosition> positions_;
 };
 
 }  // namespace wringer::sim

@@ -14,19 +14,19 @@
 namespace wringer::sim {
 namespace {
 
-constexpr char kCounter[] = "counter/";
-constexpr char kSet[] = "set/";
+constexpr char kCounterPrefix[] = "counter/";
+constexpr char kSetPrefix[] = "set/";
 
 // An element is shared by this many consecutive ids. Only some of these ids are
 // merges, so there are several widths: whatever the mix is, some elements are
 // changed two or three times.
-constexpr std::uint64_t kWidths[] = {32, 64, 256, 1024};
+constexpr std::uint64_t kIdsPerElement[] = {32, 64, 256, 1024};
 
-std::uint64_t BitsOf(std::uint64_t id) {
-  return Mix64(id ^ Purpose("workload.merge"));
+std::uint64_t HashOfId(std::uint64_t id) {
+  return Mix64(id ^ PurposeId("workload.merge"));
 }
 std::string KeyOf(Slice type, std::uint64_t id) {
-  return absl::StrCat(type, (BitsOf(id) >> 16) % 2);
+  return absl::StrCat(type, (HashOfId(id) >> 16) % 2);
 }
 
 std::set<std::string> ElementsOf(Slice value) {
@@ -35,7 +35,7 @@ std::set<std::string> ElementsOf(Slice value) {
                         absl::SkipEmpty());
 }
 
-std::uint64_t NumberIn(const std::string& value) {
+std::uint64_t ParseCounter(const std::string& value) {
   std::uint64_t number = 0;
   return absl::SimpleAtoi(value, &number) ? number : 0;
 }
@@ -73,20 +73,21 @@ class ElementChanges {
 
 MergePlan PlanMerge(OpId op) {
   const std::uint64_t id = op.value();
-  const std::uint64_t bits = BitsOf(id);
-  if (bits % 2 == 0) return {.key = KeyOf(kCounter, id)};
+  const std::uint64_t bits = HashOfId(id);
+  if (bits % 2 == 0) return {.key = KeyOf(kCounterPrefix, id)};
   const std::uint64_t kind = (bits >> 8) % 4;
   if (kind >= 2) {
-    return {.key = KeyOf(kSet, id), .element = absl::StrCat("v", id)};
+    return {.key = KeyOf(kSetPrefix, id), .element = absl::StrCat("v", id)};
   }
-  const std::uint64_t width = kWidths[(bits >> 24) % std::size(kWidths)];
+  const std::uint64_t width =
+      kIdsPerElement[(bits >> 24) % std::size(kIdsPerElement)];
   const std::uint64_t first = id - id % width;
-  return {.key = KeyOf(kSet, first + width),
+  return {.key = KeyOf(kSetPrefix, first + width),
           .element = absl::StrCat("v", first, "+", width),
           .removes = kind == 0};
 }
 
-txn::Op ChangeOf(const MergePlan& plan, OpId id) {
+txn::Op MergeOpOf(const MergePlan& plan, OpId id) {
   txn::Op op{.kind = txn::Op::Kind::kAdd, .op = id, .key = plan.key};
   op.number = 1;
   if (plan.element.empty()) return op;
@@ -96,15 +97,15 @@ txn::Op ChangeOf(const MergePlan& plan, OpId id) {
   return op;
 }
 
-std::string ValueAfter(const MergePlan& plan, const std::string& value) {
-  if (plan.element.empty()) return absl::StrCat(NumberIn(value) + 1);
+std::string ApplyMergePlan(const MergePlan& plan, const std::string& value) {
+  if (plan.element.empty()) return absl::StrCat(ParseCounter(value) + 1);
   std::set<std::string> elements = ElementsOf(value);
   plan.removes ? void(elements.erase(plan.element))
                : void(elements.insert(plan.element));
   return absl::StrCat("{", absl::StrJoin(elements, ","), "}");
 }
 
-bool IsSetKey(Slice key) { return absl::StartsWith(key, kSet); }
+bool IsSetKey(Slice key) { return absl::StartsWith(key, kSetPrefix); }
 
 bool HasElement(const MergePlan& plan, const std::string& value) {
   return ElementsOf(value).contains(plan.element);
@@ -121,7 +122,7 @@ MergeLosses CompareMerges(const reports::History& history,
   MergeLosses losses;
   for (const reports::Operation& op : history.ops()) {
     const Slice key = history.key_name(op.key);
-    if (!absl::StartsWith(key, kCounter) && !IsSetKey(key)) continue;
+    if (!absl::StartsWith(key, kCounterPrefix) && !IsSetKey(key)) continue;
     const MergePlan plan = PlanMerge(OpId(op.op_id));
     Asked& asked = keys[plan.key];
     ++asked.called;
@@ -129,16 +130,16 @@ MergeLosses CompareMerges(const reports::History& history,
       asked.elements[plan.element].Add(op, plan.removes);
     }
     if (!op.WriteAcknowledged()) continue;
-    ++losses.answered;
+    ++losses.acknowledged;
     ++asked.answered;
   }
   for (const auto& [key, asked] : keys) {
     const auto at = values.find(key);
     const std::string value = at == values.end() ? std::string() : at->second;
-    if (absl::StartsWith(key, kCounter)) {
-      const std::uint64_t sum = NumberIn(value);
+    if (absl::StartsWith(key, kCounterPrefix)) {
+      const std::uint64_t sum = ParseCounter(value);
       losses.missing += asked.answered - std::min(asked.answered, sum);
-      losses.doubled += sum - std::min(sum, asked.called);
+      losses.applied_twice += sum - std::min(sum, asked.called);
       continue;
     }
     const std::set<std::string> elements = ElementsOf(value);

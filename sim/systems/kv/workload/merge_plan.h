@@ -31,18 +31,18 @@ struct MergePlan {
 
 MergePlan PlanMerge(OpId id);
 // Returns the operation that makes the change, for designs that can merge.
-txn::Op ChangeOf(const MergePlan& plan, OpId id);
+txn::Op MergeOpOf(const MergePlan& plan, OpId id);
 // For designs that cannot merge: the new value to write after a client has read
 // `value`, which is empty if the key has no value.
-std::string ValueAfter(const MergePlan& plan, const std::string& value);
+std::string ApplyMergePlan(const MergePlan& plan, const std::string& value);
 bool IsSetKey(Slice key);
 // Whether the set `value` has the element of `plan`.
 bool HasElement(const MergePlan& plan, const std::string& value);
 
 struct MergeLosses {
-  std::uint64_t answered = 0;  // acknowledged changes
-  std::uint64_t missing = 0;   // acknowledged, but missing at the end
-  std::uint64_t doubled = 0;   // additions that took effect twice
+  std::uint64_t acknowledged = 0;   // acknowledged changes
+  std::uint64_t missing = 0;        // acknowledged, but missing at the end
+  std::uint64_t applied_twice = 0;  // additions that took effect twice
 };
 // `values`: what the counters and sets hold at the end, by key. A removal takes
 // out only the insertions that it has seen (an observed-remove set). So an

@@ -22,7 +22,7 @@ constexpr int kDrawsBeforeLetters = 3;
 
 // Turns the lowest forty bits into eight characters of a-z and 2-7, five bits
 // each, the lowest bits first. Computes all eight bytes at once.
-std::uint64_t EightLetters(std::uint64_t bits) {
+std::uint64_t EncodeEightLetters(std::uint64_t bits) {
   static_assert(std::endian::native == std::endian::little);
   constexpr std::uint64_t kEach = 0x0101010101010101;
   std::uint64_t x = (bits & 0xfffff) | ((bits & 0xfffff00000) << 12);
@@ -32,7 +32,7 @@ std::uint64_t EightLetters(std::uint64_t bits) {
   return x + kEach * 'a' - is_digit * ('a' + 26 - '2');
 }
 
-std::string Letters(OpId id, std::size_t size, RandomDraw* draw) {
+std::string MakeRandomValue(OpId id, std::size_t size, RandomDraw* draw) {
   // A value is never shorter than the id that makes it unique.
   std::string value = absl::StrCat("v", id.value(), ":");
   std::size_t at = value.size();
@@ -42,8 +42,8 @@ std::string Letters(OpId id, std::size_t size, RandomDraw* draw) {
   value.resize(size + 16);
   for (char* const out = value.data(); at < size; at += 12) {
     const std::uint64_t bits = draw->Next();
-    const std::uint64_t first = EightLetters(bits);
-    const std::uint64_t second = EightLetters(bits >> 40);
+    const std::uint64_t first = EncodeEightLetters(bits);
+    const std::uint64_t second = EncodeEightLetters(bits >> 40);
     std::memcpy(out + at, &first, 8);
     std::memcpy(out + at + 8, &second, 8);
   }
@@ -64,7 +64,7 @@ OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon,
                     spec.mix.scan + spec.mix.merge + spec.mix.transfer +
                     spec.mix.multi + spec.mix.pair + spec.mix.lock),
       curve_(&spec_, horizon),
-      newest_(static_cast<std::size_t>(spec.keys.count)),
+      last_seen_tags_(static_cast<std::size_t>(spec.keys.count)),
       schedule_(std::size_t{spec.clients} + 1) {
   WR_CHECK(spec.clients > 0);
   if (spec.script.empty()) return;
@@ -81,7 +81,7 @@ OpSource::OpSource(const WorkloadSpec& spec, std::uint64_t seed, Nanos horizon,
   }
 }
 
-bool OpSource::Has(std::uint32_t client, std::uint64_t ordinal) const {
+bool OpSource::HasOperation(std::uint32_t client, std::uint64_t ordinal) const {
   return scripts_.empty() || ordinal < scripts_[client].size();
 }
 
@@ -136,12 +136,12 @@ void OpSource::DrawValue(PlannedOp* op, RandomDraw* draw) const {
   const auto size = static_cast<std::size_t>(
       draw->Between(static_cast<std::int64_t>(spec_.values.low),
                     static_cast<std::int64_t>(spec_.values.high)));
-  FillValue(LargeSize(spec_, seed_, op->id).value_or(size), op, draw);
+  FillValue(LargeValueSize(spec_, seed_, op->id).value_or(size), op, draw);
 }
 
 void OpSource::FillValue(std::size_t size, PlannedOp* op,
                          RandomDraw* draw) const {
-  op->size = size;
+  op->value_size = size;
   op->is_record = spec_.records && op->kind == wire::OpKind::kPut;
   op->value = op->is_record ? FillRecord(op->id, size, draw)
                             : FillValue(op->id, size, draw);
@@ -160,12 +160,12 @@ std::string OpSource::FillRecord(OpId id, std::size_t size,
 
 // Derives the kind and sizes of a scan from its id, so that scripts need not
 // contain them.
-void OpSource::ShapeScan(PlannedOp* op) const {
+void OpSource::ConfigureScan(PlannedOp* op) const {
   const std::uint64_t bits = Mix64(op->id.value());
-  op->rows = 1 + std::uint32_t(bits % 64);
+  op->row_limit = 1 + std::uint32_t(bits % 64);
   // Small pages test the paging, but each costs a round trip.
   const std::uint64_t scale = std::max<std::uint64_t>(1, keys_.count() / 100);
-  op->examine = std::uint32_t(std::min<std::uint64_t>(
+  op->keys_per_page = std::uint32_t(std::min<std::uint64_t>(
       (2 + (bits >> 32) % 15) * scale, query::kMaxExamined));
   const bool by_color = spec_.index_at > 0 && (bits >> 40) % 2 == 0;
   if (by_color) op->color = std::string(kColors[(bits >> 48) % kColors.size()]);
@@ -174,10 +174,10 @@ void OpSource::ShapeScan(PlannedOp* op) const {
   // If there are transactions, only count the keys of one color. Otherwise the
   // count would include the keys of transactions, whose versions the check of
   // scans does not know.
-  op->counts = kind == 2 && (by_color || !has_transactions_);
+  op->is_count_query = kind == 2 && (by_color || !has_transactions_);
 }
 
-void OpSource::ShapeMerge(PlannedOp* op) {
+void OpSource::ConfigureMerge(PlannedOp* op) {
   op->merge = PlanMerge(op->id);
   op->key = op->merge->key;
   op->value = absl::StrCat(op->merge->removes ? "-" : "+", op->merge->element);
@@ -185,8 +185,8 @@ void OpSource::ShapeMerge(PlannedOp* op) {
 
 std::string OpSource::FillValue(OpId id, std::size_t size,
                                 RandomDraw* draw) const {
-  std::string value = Letters(id, size, draw);
-  ShapeValue(spec_, id, &value);
+  std::string value = MakeRandomValue(id, size, draw);
+  ApplyValueEdgeCases(spec_, id, &value);
   return value;
 }
 
@@ -194,12 +194,12 @@ std::string OpSource::FillValue(OpId id, std::size_t size,
 // the same letters as the operation with this id had in the original run.
 RandomDraw OpSource::ValueDrawOf(const ScriptedOp& scripted) const {
   if (spec_.script_of == 0) {
-    return {RandomKey(seed_, Purpose("workload.script")), scripted.id};
+    return {RandomKey(seed_, PurposeId("workload.script")), scripted.id};
   }
   // This reverses IdOf.
   const std::uint64_t client = (scripted.id - 1) % spec_.script_of + 1;
   const std::uint64_t ordinal = (scripted.id - 1) / spec_.script_of;
-  RandomDraw draw(RandomKey(seed_, Purpose("workload.op"), client), ordinal);
+  RandomDraw draw(RandomKey(seed_, PurposeId("workload.op"), client), ordinal);
   for (int i = 0; i < kDrawsBeforeLetters; ++i) draw.Next();
   return draw;
 }
@@ -213,12 +213,13 @@ PlannedOp OpSource::MakeScripted(const ScriptedOp& scripted) const {
   if (op.kind == wire::OpKind::kTxn) {
     op.txn = transactions_.Make(scripted.kind, op.id);
   }
-  if (op.kind == wire::OpKind::kQuery) ShapeScan(&op);
+  if (op.kind == wire::OpKind::kQuery) ConfigureScan(&op);
   if (scripted.kind == ScriptKind::kMerge) {
-    ShapeMerge(&op);
+    ConfigureMerge(&op);
     return op;
   }
-  if (op.kind == wire::OpKind::kCas) op.expected_tag = newest_[op.key_number];
+  if (op.kind == wire::OpKind::kCas)
+    op.expected_tag = last_seen_tags_[op.key_number];
   if (op.kind != wire::OpKind::kPut && op.kind != wire::OpKind::kCas) return op;
   RandomDraw draw = ValueDrawOf(scripted);
   FillValue(static_cast<std::size_t>(scripted.value), &op, &draw);
@@ -228,11 +229,11 @@ PlannedOp OpSource::MakeScripted(const ScriptedOp& scripted) const {
 PlannedOp OpSource::Make(std::uint32_t client, std::uint64_t ordinal,
                          bool after_load) const {
   if (!scripts_.empty()) {
-    WR_CHECK(Has(client, ordinal));
+    WR_CHECK(HasOperation(client, ordinal));
     return MakeScripted(scripts_[client][ordinal]);
   }
-  after_load &= fair_pause_ == 0;
-  RandomDraw draw(RandomKey(seed_, Purpose("workload.op"), client), ordinal);
+  after_load &= fair_load_pause_ == 0;
+  RandomDraw draw(RandomKey(seed_, PurposeId("workload.op"), client), ordinal);
   PlannedOp op;
   op.id = IdOf(client, ordinal);
   const ScriptKind kind = DrawKind(&draw);
@@ -247,19 +248,19 @@ PlannedOp OpSource::Make(std::uint32_t client, std::uint64_t ordinal,
   }
   op.key = KeyName(op.key_number);
   if (kind == ScriptKind::kMerge) {
-    ShapeMerge(&op);
+    ConfigureMerge(&op);
   } else if (op.kind == wire::OpKind::kPut || op.kind == wire::OpKind::kCas) {
     DrawValue(&op, &draw);
   }
   if (op.kind == wire::OpKind::kCas) {
-    op.expected_tag = newest_[op.key_number];
+    op.expected_tag = last_seen_tags_[op.key_number];
   }
-  if (op.kind == wire::OpKind::kQuery) ShapeScan(&op);
+  if (op.kind == wire::OpKind::kQuery) ConfigureScan(&op);
   return op;
 }
 
 PlannedOp OpSource::MakePut(std::uint64_t key_number, OpId id) const {
-  RandomDraw draw(RandomKey(seed_, Purpose("workload.preload")), key_number);
+  RandomDraw draw(RandomKey(seed_, PurposeId("workload.preload")), key_number);
   PlannedOp op;
   op.id = id;
   op.kind = wire::OpKind::kPut;
@@ -292,21 +293,22 @@ std::optional<PlannedOp> OpSource::MakeAudit(OpId id) const {
 Nanos OpSource::PauseBefore(std::uint32_t client, std::uint64_t ordinal,
                             Nanos elapsed) const {
   if (!scripts_.empty()) {
-    WR_CHECK(Has(client, ordinal));
+    WR_CHECK(HasOperation(client, ordinal));
     return std::max<Nanos>(0, scripts_[client][ordinal].at - elapsed);
   }
-  RandomDraw draw(RandomKey(seed_, Purpose("workload.pause"), client), ordinal);
-  if (fair_pause_ > 0)
-    return draw.Between(fair_pause_ / 2, 3 * fair_pause_ / 2);
+  RandomDraw draw(RandomKey(seed_, PurposeId("workload.pause"), client),
+                  ordinal);
+  if (fair_load_pause_ > 0)
+    return draw.Between(fair_load_pause_ / 2, 3 * fair_load_pause_ / 2);
   const PaceSpec& pace = spec_.pace;
   if (pace.kind == PaceSpec::Kind::kClosed) {
-    return curve_.Stretch(elapsed,
-                          draw.Between(pace.think.low, pace.think.high));
+    return curve_.ScalePause(
+        elapsed, draw.Between(pace.think_time.low, pace.think_time.high));
   }
   WR_CHECK(pace.per_second > 0);
   const unsigned __int128 mean = static_cast<unsigned __int128>(spec_.clients) *
                                  std::uint64_t{kSecond} / pace.per_second;
-  return curve_.Stretch(elapsed, draw.Exponential(static_cast<Nanos>(mean)));
+  return curve_.ScalePause(elapsed, draw.Exponential(static_cast<Nanos>(mean)));
 }
 
 bool OpSource::IsPipelinedWithPrevious(std::uint32_t client,
@@ -317,12 +319,13 @@ bool OpSource::IsPipelinedWithPrevious(std::uint32_t client,
     return script[ordinal].at == script[ordinal - 1].at;
   }
   constexpr std::uint32_t kJoins = 700'000;  // ppm
-  RandomDraw draw(RandomKey(seed_, Purpose("workload.join"), client), ordinal);
+  RandomDraw draw(RandomKey(seed_, PurposeId("workload.join"), client),
+                  ordinal);
   return draw.Chance(kJoins);
 }
 
 void OpSource::RecordSeenVersion(std::uint64_t key_number, OpId tag) {
-  newest_[key_number] = tag;
+  last_seen_tags_[key_number] = tag;
 }
 
 }  // namespace wringer::sim

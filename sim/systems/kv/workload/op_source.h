@@ -41,18 +41,18 @@ struct PlannedOp {
   wire::OpKind kind = wire::OpKind::kGet;
   std::uint64_t key_number = 0;
   std::string key;
-  std::string value;       // put, cas
-  std::size_t size = 0;    // put, cas: see ScriptedOp::value
-  bool is_record = false;  // put: `value` is an encoded record
-  OpId expected_tag;       // cas
+  std::string value;           // put, cas
+  std::size_t value_size = 0;  // put, cas: see ScriptedOp::value
+  bool is_record = false;      // put: `value` is an encoded record
+  OpId expected_tag;           // cas
   // kQuery: if false, the query scans from `key` on. If true, it counts the
   // keys that begin with `key` without its last byte.
-  bool counts = false;
+  bool is_count_query = false;
   bool descending = false;
-  std::uint32_t rows = 0;     // maximum number of keys to return
-  std::uint32_t examine = 0;  // keys examined per page of the result
-  std::string color{};        // if set: only records of this color
-  PlannedTxn txn{};           // kTxn
+  std::uint32_t row_limit = 0;      // maximum number of keys to return
+  std::uint32_t keys_per_page = 0;  // keys examined per page of the result
+  std::string color{};              // if set: only records of this color
+  PlannedTxn txn{};                 // kTxn
   // Set for a put that changes a counter or a set. `value` then describes the
   // change, for the history.
   std::optional<MergePlan> merge{};
@@ -67,9 +67,9 @@ class OpSource {
 
   // True if the client has an operation `ordinal`; always true without a
   // script.
-  bool Has(std::uint32_t client, std::uint64_t ordinal) const;
+  bool HasOperation(std::uint32_t client, std::uint64_t ordinal) const;
   // Returns operation `ordinal` of `client`. Operations are numbered from 0,
-  // clients from 1. REQUIRES: Has().
+  // clients from 1. REQUIRES: HasOperation().
   PlannedOp Make(std::uint32_t client, std::uint64_t ordinal,
                  bool after_load = false) const;
   // Operations for preloading and final reads. The caller must choose an `id`
@@ -88,14 +88,14 @@ class OpSource {
 
   // For clients that can call several operations at once: whether operation
   // `ordinal` is called together with the one before it. REQUIRES: ordinal > 0,
-  // and Has().
+  // and HasOperation().
   bool IsPipelinedWithPrevious(std::uint32_t client,
                                std::uint64_t ordinal) const;
 
   // From now on, drawn operations come at this rate, from all clients together,
   // and spare no keys (sim/harness/fair_world.h).
   void BeginFairLoad(std::uint32_t calls_per_second) {
-    fair_pause_ = spec_.clients * kSecond / calls_per_second;
+    fair_load_pause_ = spec_.clients * kSecond / calls_per_second;
   }
 
   // Records that a client has seen `tag` as the version of the key.
@@ -103,7 +103,7 @@ class OpSource {
 
   // Records when the client's next operation is due, on the client's clock. The
   // client may call the operation later, or never if the load ends first.
-  void Scheduled(std::uint32_t client, Nanos at) {
+  void RecordDueTime(std::uint32_t client, Nanos at) {
     schedule_[client].push_back(at);
   }
   // The due times, indexed by client and ordinal. Index 0 is unused.
@@ -126,8 +126,8 @@ class OpSource {
   // REQUIRES: `op` is a put or compare-and-set.
   void FillValue(std::size_t size, PlannedOp* op, RandomDraw* draw) const;
   std::string FillRecord(OpId id, std::size_t size, RandomDraw* draw) const;
-  void ShapeScan(PlannedOp* op) const;
-  static void ShapeMerge(PlannedOp* op);
+  void ConfigureScan(PlannedOp* op) const;
+  static void ConfigureMerge(PlannedOp* op);
   std::string FillValue(OpId id, std::size_t size, RandomDraw* draw) const;
 
   const WorkloadSpec spec_;
@@ -141,8 +141,8 @@ class OpSource {
   // The script, by client and time; empty if operations are drawn.
   std::vector<std::vector<ScriptedOp>> scripts_;
   const LoadCurve curve_;
-  Nanos fair_pause_ = 0;      // the mean, once the load is fair
-  std::vector<OpId> newest_;  // by key number
+  Nanos fair_load_pause_ = 0;         // the mean, once the load is fair
+  std::vector<OpId> last_seen_tags_;  // by key number
   std::vector<std::vector<Nanos>> schedule_;
 };
 

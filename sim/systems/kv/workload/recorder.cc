@@ -98,7 +98,7 @@ Slice ErrorText(wire::Outcome reason) {
       return "wrong shard";
     case wire::Outcome::kLocked:
       return "locked";
-    case wire::Outcome::kOtherBoot:
+    case wire::Outcome::kWrongBootId:
       return "node restarted";
     case wire::Outcome::kOverloaded:
       return "overloaded";
@@ -127,12 +127,13 @@ std::uint8_t Clamp8(std::uint32_t n) {
 // time. So the upper bits hold the epoch of the key's last move, and the lower
 // bits the log index.
 std::uint64_t OrderKeyOf(const wire::ClientReply& reply) {
-  return reply.since.value() << reports::ReportedLogPosition::kEntryBits |
+  return reply.owned_since_epoch.value()
+             << reports::ReportedLogPosition::kEntryBits |
          reply.position.index.value();
 }
 
 // Returns the lower of two upper bounds. An empty one means no bound.
-std::string EarlierEnd(const std::string& a, const std::string& b) {
+std::string MinUpperBound(const std::string& a, const std::string& b) {
   return a.empty() || b.empty() ? std::max(a, b) : std::min(a, b);
 }
 
@@ -143,8 +144,8 @@ reports::Moment Recorder::Now() {
   return {last_seq_, world_->scenario_now()};
 }
 
-void Recorder::Called(std::uint32_t client, const PlannedOp& op,
-                      const client::Operation& operation) {
+void Recorder::RecordCall(std::uint32_t client, const PlannedOp& op,
+                          const client::Operation& operation) {
   reports::Operation record;
   record.op_id = op.id.value();
   record.client = client;
@@ -161,18 +162,19 @@ void Recorder::Called(std::uint32_t client, const PlannedOp& op,
   }
   record.expected_tag = op.expected_tag.value();
   // A compare-and-set expects the last tag that any client got for its key.
-  if (purged_ && op.kind == wire::OpKind::kCas &&
+  if (purged_version_ && op.kind == wire::OpKind::kCas &&
       IsAbsentTag(op.expected_tag)) {
-    record.expected_tag = last_absent_[record.key];
+    record.expected_tag = last_absent_versions_[record.key];
   }
   if (record.kind == reports::OpKind::kDelete && tombstone_lifetime_ > 0) {
-    first_delete_.try_emplace(record.key, world_->now());
+    first_delete_times_.try_emplace(record.key, world_->now());
   }
   const reports::OpIndex index = history_->Call(record, Now());
   if (op.is_record) {
     history_->SetColor(index, txn::FindField(op.value, "color").value_or(""));
   }
-  WR_CHECK(open_.emplace(op.id.value(), Open{index, op.value.size()}).second);
+  WR_CHECK(open_calls_.emplace(op.id.value(), OpenCall{index, op.value.size()})
+               .second);
   ++counts_.called;
 }
 
@@ -197,14 +199,16 @@ void Recorder::FillReply(const client::Completion& completion,
     op->write_delivered = LevelOf(reply.write_level);
     op->copies_delivered = Clamp8(reply.write_level.copies);
   }
-  op->place.index = OrderKeyOf(reply);
-  op->place.term = static_cast<std::uint32_t>(reply.position.term.value());
+  op->log_position.index = OrderKeyOf(reply);
+  op->log_position.term =
+      static_cast<std::uint32_t>(reply.position.term.value());
   const bool changed = op->kind == reports::OpKind::kPut ||
                        op->kind == reports::OpKind::kDelete ||
                        op->cas_succeeded;
-  op->place.sub = completion.place > 0 ? completion.place
-                  : changed            ? 0
-                            : reports::ReportedLogPosition::kAfterAll;
+  op->log_position.index_in_entry =
+      completion.position_in_multi > 0 ? completion.position_in_multi
+      : changed                        ? 0
+                : reports::ReportedLogPosition::kEndOfEntry;
 }
 
 void Recorder::ResolvePurgedVersion(const client::Completion& completion,
@@ -216,9 +220,9 @@ void Recorder::ResolvePurgedVersion(const client::Completion& completion,
       op->tag_known = false;
       return;
     }
-    op->observed_tag = last_absent_[op->key] =
-        purged_(completion.group, PositionOf(reply),
-                history_->key_name(op->key))
+    op->observed_tag = last_absent_versions_[op->key] =
+        purged_version_(completion.group, PositionOf(reply),
+                        history_->key_name(op->key))
             .value();
   }
   // A purge changes the tag of an absent key, and so does the loss of a purge
@@ -244,16 +248,16 @@ bool Recorder::MayHaveMissedTombstone(const reports::Operation& op) const {
       op.observed_tag != reports::kInitialTag) {
     return false;
   }
-  const auto deleted = first_delete_.find(op.key);
-  return deleted != first_delete_.end() &&
+  const auto deleted = first_delete_times_.find(op.key);
+  return deleted != first_delete_times_.end() &&
          world_->now() - deleted->second >= tombstone_lifetime_ / 2;
 }
 
-void Recorder::Returned(const client::Completion& completion) {
-  const auto it = open_.find(completion.op.value());
-  WR_CHECK(it != open_.end());
+void Recorder::RecordReturn(const client::Completion& completion) {
+  const auto it = open_calls_.find(completion.op.value());
+  WR_CHECK(it != open_calls_.end());
   const auto [index, value_bytes] = it->second;
-  open_.erase(it);
+  open_calls_.erase(it);
   reports::Operation& op = history_->op(index);
   op.attempts = Clamp8(std::max<std::uint32_t>(completion.attempts, 1));
   counts_.retries += std::max<std::uint32_t>(completion.attempts, 1) - 1;
@@ -262,7 +266,7 @@ void Recorder::Returned(const client::Completion& completion) {
   }
   if (completion.op_outcome == client::OpOutcome::kOk) {
     FillReply(completion, &op);
-    if (purged_) ResolvePurgedVersion(completion, &op);
+    if (purged_version_) ResolvePurgedVersion(completion, &op);
     if (MayHaveMissedTombstone(op)) op.tag_known = false;
     if (listener_ != nullptr) listener_->OnSucceeded(completion);
   } else {
@@ -283,7 +287,7 @@ void Recorder::Returned(const client::Completion& completion) {
 
 // ---- transactions ----
 
-void Recorder::TxnCalled(std::uint32_t client, const PlannedOp& op) {
+void Recorder::RecordTxnCall(std::uint32_t client, const PlannedOp& op) {
   const std::size_t index =
       history_->CallTxn({.op_id = op.id.value(),
                          .client = client,
@@ -294,46 +298,49 @@ void Recorder::TxnCalled(std::uint32_t client, const PlannedOp& op) {
   ++counts_.called;
 }
 
-void Recorder::TxnStepReturned(const client::Completion& completion,
-                               shard::Placement placement) {
-  if (purged_) txn_positions_.Note(completion, placement);
+void Recorder::RecordTxnStep(const client::Completion& completion,
+                             shard::Placement placement) {
+  if (purged_version_) txn_positions_.RecordCompletion(completion, placement);
 }
 
-OpId Recorder::VersionAt(OpId txn, KeyPositions::Use use, Slice key,
+OpId Recorder::VersionAt(OpId txn, KeyPositions::Access use, Slice key,
                          OpId tag) const {
   if (!IsAbsentTag(tag)) return tag;
-  const KeyPositions::Place place = txn_positions_.Find(txn, use, key);
-  return place.group == GroupId{} ? OpId{}
-                                  : purged_(place.group, place.at, key);
+  const KeyPositions::RequestPosition place =
+      txn_positions_.Find(txn, use, key);
+  return place.group == GroupId{}
+             ? OpId{}
+             : purged_version_(place.group, place.position, key);
 }
 
-void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
-                           const client::UpdateResult& result) {
+void Recorder::RecordTxnReturn(const PlannedOp& op, txn::Isolation isolation,
+                               const client::UpdateResult& result) {
   const auto it = open_txns_.find(op.id.value());
   WR_CHECK(it != open_txns_.end());
   const std::size_t index = it->second;
   open_txns_.erase(it);
   reports::Transaction& txn = history_->transaction(index);
-  txn.groups = result.groups;
+  txn.groups = result.group_count;
   txn.attempts = result.attempts;
   if (result.node != kNoNode) {
     txn.node = history_->InternName(NodeName(result.node));
   }
-  for (std::size_t i = 0; i < result.read.size(); ++i) {
+  for (std::size_t i = 0; i < result.read_versions.size(); ++i) {
     reports::TxnAccess& access = txn.accesses.emplace_back();
     access.key = history_->InternKey(op.txn.keys[i]);
     access.reads = result.op_outcome == client::OpOutcome::kOk;
-    const OpId seen = VersionAt(op.id, KeyPositions::Use::kRead, op.txn.keys[i],
-                                result.read[i].tag);
-    access.seen = wire::TagBeforeExpiry(seen).value();
-    access.expired = access.seen != seen.value();
-    access.number = NumberIn(op.txn, result.read[i]);
+    const OpId seen = VersionAt(op.id, KeyPositions::Access::kRead,
+                                op.txn.keys[i], result.read_versions[i].tag);
+    access.observed_tag = wire::TagBeforeExpiry(seen).value();
+    access.expired = access.observed_tag != seen.value();
+    access.number = NumberIn(op.txn, result.read_versions[i]);
     for (std::size_t j = 0; j < result.writes.size(); ++j) {
       if (result.writes[j].key != op.txn.keys[i]) continue;
       access.writes = true;
-      if (j < result.replaced.size()) {
-        const OpId replaced = VersionAt(op.id, KeyPositions::Use::kWrite,
-                                        op.txn.keys[i], result.replaced[j]);
+      if (j < result.replaced_tags.size()) {
+        const OpId replaced =
+            VersionAt(op.id, KeyPositions::Access::kWrite, op.txn.keys[i],
+                      result.replaced_tags[j]);
         access.replaced = wire::TagBeforeExpiry(replaced).value();
       }
       // If the answer lacks the result of a group, it does not say which
@@ -341,7 +348,7 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
       // except under read committed, a write can replace no other.
       if (access.reads && access.replaced == reports::kInitialTag &&
           isolation != txn::Isolation::kReadCommitted) {
-        access.replaced = access.seen;
+        access.replaced = access.observed_tag;
       }
     }
   }
@@ -351,7 +358,7 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
   // Record an update as a failed write even if it failed before it could write.
   const bool updates =
       op.txn.kind == ScriptKind::kMulti
-          ? op.txn.writes != 0
+          ? op.txn.write_mask != 0
           : op.txn.amount != 0 || op.txn.kind == ScriptKind::kLock;
   if (result.op_outcome == client::OpOutcome::kFailed && txn.ReadsOnly()) {
     // The first key tells the verdict a group that the transaction needed.
@@ -374,8 +381,9 @@ void Recorder::TxnReturned(const PlannedOp& op, txn::Isolation isolation,
 
 // ---- scans ----
 
-void Recorder::ScanCalled(std::uint32_t client, const PlannedOp& op,
-                          const query::Query& query, wire::ReadLevel level) {
+void Recorder::RecordScanCall(std::uint32_t client, const PlannedOp& op,
+                              const query::Query& query,
+                              wire::ReadLevel level) {
   const reports::ScanRequest request{.begin = query.keys.begin,
                                      .end = query.keys.end,
                                      .limit = query.select.limit,
@@ -397,16 +405,16 @@ void Recorder::ScanCalled(std::uint32_t client, const PlannedOp& op,
 void Recorder::FillScanResult(const query::QueryResult& answer,
                               reports::Scan* scan) {
   reports::ScanRequest& request = *scan->request;
-  scan->has_cursor = answer.next.has_value();
-  if (answer.next && request.descending) {
-    request.begin = std::max(request.begin, *answer.next);
-  } else if (answer.next) {
-    request.end = EarlierEnd(request.end, *answer.next + '\0');
+  scan->has_cursor = answer.continue_after.has_value();
+  if (answer.continue_after && request.descending) {
+    request.begin = std::max(request.begin, *answer.continue_after);
+  } else if (answer.continue_after) {
+    request.end = MinUpperBound(request.end, *answer.continue_after + '\0');
   }
   for (const query::GroupResult& group : answer.groups) {
     reports::ScanPart& part = scan->parts.emplace_back();
     part.node = history_->InternName(NodeName(group.node));
-    part.at = group.at.index.value();
+    part.at = group.read_position.index.value();
     if (answer.placement == shard::Placement::kHash) {
       ListKeys(group, {request.begin, request.end}, &part);
       continue;
@@ -414,8 +422,8 @@ void Recorder::FillScanResult(const query::QueryResult& answer,
     for (const shard::Row& shard : group.shards) {
       reports::ScannedKeys keys{
           .begin = std::max(shard.keys.begin, request.begin),
-          .end = EarlierEnd(shard.keys.end, request.end),
-          .since = shard.since.value()};
+          .end = MinUpperBound(shard.keys.end, request.end),
+          .since = shard.since_epoch.value()};
       if (!keys.end.empty() && keys.begin >= keys.end) continue;
       part.keys.push_back(std::move(keys));
     }
@@ -434,25 +442,26 @@ void Recorder::FillScanResult(const query::QueryResult& answer,
 void Recorder::ListKeys(const query::GroupResult& group,
                         const shard::KeyRange& wanted,
                         reports::ScanPart* part) {
-  while (by_name_.size() < history_->key_count()) {
-    const Slice key = history_->key_name(reports::KeyId(by_name_.size()));
-    by_name_.emplace(key, shard::RoutingKey(shard::Placement::kHash, key));
+  while (routing_keys_.size() < history_->key_count()) {
+    const Slice key = history_->key_name(reports::KeyId(routing_keys_.size()));
+    routing_keys_.emplace(key, shard::RoutingKey(shard::Placement::kHash, key));
   }
-  for (auto at = by_name_.lower_bound(wanted.begin); at != by_name_.end();
-       ++at) {
+  for (auto at = routing_keys_.lower_bound(wanted.begin);
+       at != routing_keys_.end(); ++at) {
     const auto& [key, routing_key] = *at;
     if (!wanted.Contains(key)) return;
     for (const shard::Row& shard : group.shards) {
       if (!shard.keys.Contains(routing_key)) continue;
-      part->keys.push_back(
-          {.begin = key, .end = key + '\0', .since = shard.since.value()});
+      part->keys.push_back({.begin = key,
+                            .end = key + '\0',
+                            .since = shard.since_epoch.value()});
     }
   }
 }
 
-void Recorder::ScanReturned(const PlannedOp& op,
-                            const absl::StatusOr<query::QueryResult>& answer,
-                            wire::ReadLevel given) {
+void Recorder::RecordScanReturn(
+    const PlannedOp& op, const absl::StatusOr<query::QueryResult>& answer,
+    wire::ReadLevel given) {
   const auto it = open_scans_.find(op.id.value());
   WR_CHECK(it != open_scans_.end());
   const std::size_t index = it->second;
@@ -461,9 +470,9 @@ void Recorder::ScanReturned(const PlannedOp& op,
     reports::Scan& scan = history_->scan(index);
     scan.read_delivered = LevelOf(given);
     FillScanResult(*answer, &scan);
-    if (op.counts) {
-      WR_CHECK(answer->totals.size() == 1);
-      scan.count = answer->totals.front().count;
+    if (op.is_count_query) {
+      WR_CHECK(answer->aggregates.size() == 1);
+      scan.count = answer->aggregates.front().count;
     }
     if (listener_ != nullptr) listener_->OnScanned(op.id, *answer);
   }

@@ -66,31 +66,36 @@ class Recorder {
 
   // See PurgeLedger::LastPurged. If it is set, the history has this tag in
   // place of each wire::AbsentTag.
-  using PurgedVersion = std::function<OpId(GroupId, LogPosition, Slice key)>;
-  void set_purged_version(PurgedVersion purged) { purged_ = std::move(purged); }
+  using PurgedVersionLookup =
+      std::function<OpId(GroupId, LogPosition, Slice key)>;
+  void set_purged_version(PurgedVersionLookup purged) {
+    purged_version_ = std::move(purged);
+  }
 
   // A new moment, later than all calls and returns so far.
   reports::Moment Now();
 
-  void Called(std::uint32_t client, const PlannedOp& op,
-              const client::Operation& operation);
-  void Returned(const client::Completion& completion);
-  // Like Called and Returned, for a scan. REQUIRES: PlannedOp::kind is kQuery.
-  void ScanCalled(std::uint32_t client, const PlannedOp& op,
-                  const query::Query& query, wire::ReadLevel level);
-  void ScanReturned(const PlannedOp& op,
-                    const absl::StatusOr<query::QueryResult>& answer,
-                    wire::ReadLevel given);
+  void RecordCall(std::uint32_t client, const PlannedOp& op,
+                  const client::Operation& operation);
+  void RecordReturn(const client::Completion& completion);
+  // Like RecordCall and RecordReturn, for a scan. REQUIRES: PlannedOp::kind is
+  // kQuery.
+  void RecordScanCall(std::uint32_t client, const PlannedOp& op,
+                      const query::Query& query, wire::ReadLevel level);
+  void RecordScanReturn(const PlannedOp& op,
+                        const absl::StatusOr<query::QueryResult>& answer,
+                        wire::ReadLevel given);
 
-  // Like Called and Returned, for a transaction. REQUIRES: `op.kind` is kTxn.
-  void TxnCalled(std::uint32_t client, const PlannedOp& op);
-  void TxnReturned(const PlannedOp& op, txn::Isolation isolation,
-                   const client::UpdateResult& result);
+  // Like RecordCall and RecordReturn, for a transaction. REQUIRES: `op.kind` is
+  // kTxn.
+  void RecordTxnCall(std::uint32_t client, const PlannedOp& op);
+  void RecordTxnReturn(const PlannedOp& op, txn::Isolation isolation,
+                       const client::UpdateResult& result);
   // Call it for each request of a transaction, before its client handles it.
-  void TxnStepReturned(const client::Completion& completion,
-                       shard::Placement placement);
+  void RecordTxnStep(const client::Completion& completion,
+                     shard::Placement placement);
   // Call it for a transaction that has read its keys with a query.
-  void TxnQueried(const PlannedOp& op, const query::QueryResult& answer) {
+  void RecordTxnQuery(const PlannedOp& op, const query::QueryResult& answer) {
     if (listener_ != nullptr) listener_->OnScanned(op.id, answer);
   }
 
@@ -105,15 +110,15 @@ class Recorder {
   }
 
   const WorkloadCounts& counts() const { return counts_; }
-  std::uint64_t open() const {
-    return open_.size() + open_scans_.size() + open_txns_.size();
+  std::uint64_t open_call_count() const {
+    return open_calls_.size() + open_scans_.size() + open_txns_.size();
   }
 
  private:
   static constexpr std::uint64_t kSeqsPerEvent = 1024;
 
   // Returns `tag`, or the purged tombstone for which it stands.
-  OpId VersionAt(OpId txn, KeyPositions::Use use, Slice key, OpId tag) const;
+  OpId VersionAt(OpId txn, KeyPositions::Access use, Slice key, OpId tag) const;
   void ResolvePurgedVersion(const client::Completion& completion,
                             reports::Operation* op);
   static void FillReply(const client::Completion& completion,
@@ -129,26 +134,26 @@ class Recorder {
   WorkloadListener* listener_;
   const Nanos tombstone_lifetime_;
   // When each key was first deleted, if tombstones are removed. Never iterated.
-  absl::flat_hash_map<reports::KeyId, Nanos> first_delete_;
+  absl::flat_hash_map<reports::KeyId, Nanos> first_delete_times_;
   WorkloadCounts counts_;
   std::uint64_t last_seq_ = 0;
-  struct Open {
+  struct OpenCall {
     reports::OpIndex index = 0;
     std::uint64_t value_bytes = 0;  // size of the value that it writes
   };
   // By op id. Never iterated, because the order of a hash table is undefined.
-  absl::flat_hash_map<std::uint64_t, Open> open_;
+  absl::flat_hash_map<std::uint64_t, OpenCall> open_calls_;
   // Indexes into the history, by op id; also never iterated.
   absl::flat_hash_map<std::uint64_t, std::size_t> open_scans_;
   absl::flat_hash_map<std::uint64_t, std::size_t> open_txns_;
-  PurgedVersion purged_;
-  KeyPositions txn_positions_;  // only with `purged_`
+  PurgedVersionLookup purged_version_;
+  KeyPositions txn_positions_;  // only with `purged_version_`
   // The version for which the last AbsentTag of each key stood. Never iterated.
-  absl::flat_hash_map<reports::KeyId, reports::Tag> last_absent_;
+  absl::flat_hash_map<reports::KeyId, reports::Tag> last_absent_versions_;
   std::vector<ExpiryRead> expiry_reads_;
   // Maps each key to its routing key: its hash slot, followed by the key. Used
   // only for scans when keys are assigned to shards by their hash.
-  StringMap<std::string> by_name_;
+  StringMap<std::string> routing_keys_;
 };
 
 }  // namespace wringer::sim

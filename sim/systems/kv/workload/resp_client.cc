@@ -15,19 +15,19 @@ using wire::OpKind;
 
 namespace {
 
-constexpr std::uint32_t kDisconnect = 10'000;    // ppm, each time bytes arrive
-constexpr std::uint32_t kTransaction = 250'000;  // ppm: send as MULTI/EXEC
-constexpr std::uint32_t kUnfragmentedPpm =
-    500'000;  // ppm: all bytes arrive at once
-constexpr Nanos kMaxBetweenPieces = 300 * kMicrosecond;
+constexpr std::uint32_t kDisconnectPpm = 10'000;  // ppm, each time bytes arrive
+constexpr std::uint32_t kTransactionPpm = 250'000;  // ppm: send as MULTI/EXEC
+// ppm: all bytes arrive at once.
+constexpr std::uint32_t kUnfragmentedPpm = 500'000;
+constexpr Nanos kMaxFragmentGap = 300 * kMicrosecond;
 // The client disconnects if a command has waited this long. The gateway
 // executes commands one after the other, so without this limit a command behind
 // hundreds of others could wait for minutes.
-constexpr Nanos kPatience = 60 * kSecond;
+constexpr Nanos kCommandTimeout = 60 * kSecond;
 
 // Numbers for operations of the gateway. They are larger than every id of the
 // workload, and differ between clients.
-OpId FirstNumberOf(NodeId self) {
+OpId FirstGatewayOpId(NodeId self) {
   return OpId{std::uint64_t{1} << 62 | std::uint64_t{self.value()} << 32};
 }
 
@@ -39,13 +39,14 @@ void AppendCommandFor(const client::Operation& operation, std::string* out) {
       return resp::AppendCommand({"SET", operation.key, operation.value}, out);
     case OpKind::kDelete:
       return resp::AppendCommand({"DEL", operation.key}, out);
+    // check_workload.cc refuses such scenarios.
     default:
-      WR_CHECK(false);  // check_workload.cc refuses such scenarios
+      WR_CHECK(false);
   }
 }
 
 // The outcome of a write, according to its error reply.
-OpOutcome FateOf(const std::string& error) {
+OpOutcome OutcomeOfError(const std::string& error) {
   if (absl::StartsWith(error, "UNKNOWN ")) return OpOutcome::kUnknown;
   WR_CHECK_MSG(absl::StrContains(error, "not executed"), error);
   return OpOutcome::kFailed;
@@ -104,14 +105,14 @@ RespClient::RespClient(const client::ShardedOptions& options, OpId first_txn,
                        client::CompletionSink* sink)
     : env_(env),
       sink_(sink),
-      large_value_(large_value),
+      large_value_bytes_(large_value),
       client_(options, first_txn, env, this),
       gateway_(OptionsOf(options.client, write_level, read_level), env, this,
                this),
-      draws_(env->Stream(Purpose("workload.resp"))),
-      next_number_(FirstNumberOf(env->self)) {
+      random_(env->Stream(PurposeId("workload.resp"))),
+      next_op_id_(FirstGatewayOpId(env->self)) {
   client_.ObserveParts([this](const Completion& part) {
-    positions_.Note(part, client_.Table().placement());
+    positions_.RecordCompletion(part, client_.Table().placement());
   });
   Connect();
 }
@@ -123,12 +124,12 @@ RespClient::~RespClient() {
   for (const auto& [op, running] : running_) {
     Completion completion;
     completion.op = op;
-    running.sink->OnOperation(completion);
+    running.sink->OnOperationDone(completion);
   }
 }
 
 void RespClient::Submit(client::Operation operation) {
-  operation.called = env_->clock->Monotonic();
+  operation.submitted_at = env_->clock->Monotonic();
   unsent_.push_back(std::move(operation));
   ContinueLater(0);
 }
@@ -136,33 +137,33 @@ void RespClient::Submit(client::Operation operation) {
 // ---- the connection ----
 
 void RespClient::Connect() {
-  origin_ = ++connections_;
+  submitting_connection_ = ++connection_count_;
   gateway::ReplySink* const sink = this;
   connection_.emplace(&gateway_, sink, "simulated");
-  if (!draws_.Chance(500'000)) return;
+  if (!random_.Chance(500'000)) return;
   resp::AppendCommand({"HELLO", "3"}, &requests_);
-  awaited_.push_back({Expected::kNotice});
+  awaited_replies_.push_back({ReplyKind::kAcknowledgement});
 }
 
 void RespClient::Disconnect() {
   connection_.reset();
   requests_.clear();
   replies_.clear();
-  awaited_.clear();
-  executed_ = 0;
+  awaited_replies_.clear();
+  executed_count_ = 0;
   std::deque<Command> lost;
   lost.swap(commands_);
   Connect();
   for (Command& command : lost) {
-    Completion& done = command.done;
+    Completion& done = command.completion;
     done = Completion();
     done.op_outcome = wire::IsRead(command.operation.kind)
                           ? OpOutcome::kFailed
                           : OpOutcome::kUnknown;
     done.reason = wire::Outcome::kUnknown;
     done.op = command.operation.op;
-    done.called = command.operation.called;
-    done.returned = env_->clock->Monotonic();
+    done.submitted_at = command.operation.submitted_at;
+    done.completed_at = env_->clock->Monotonic();
     done.operation = std::move(command.operation);
     sink_->OnCompleted(done);
   }
@@ -176,12 +177,13 @@ void RespClient::ContinueLater(Nanos pause) {
 void RespClient::OnTimer(std::uint64_t) {
   timer_ = env::TimerId{};
   if (!commands_.empty() &&
-      ((breaks_connections_ && draws_.Chance(kDisconnect)) || WaitsTooLong())) {
+      ((breaks_connections_ && random_.Chance(kDisconnectPpm)) ||
+       OldestCommandTimedOut())) {
     Disconnect();
   }
   SendUnsentCommands();
-  DeliverPiece();
-  if (!requests_.empty()) ContinueLater(draws_.Between(0, kMaxBetweenPieces));
+  DeliverFragment();
+  if (!requests_.empty()) ContinueLater(random_.Between(0, kMaxFragmentGap));
 }
 
 void RespClient::SendUnsentCommands() {
@@ -190,34 +192,35 @@ void RespClient::SendUnsentCommands() {
   std::uint64_t returned = 0;
   for (const client::Operation& op : unsent_) {
     bytes += op.value.size();
-    if (op.kind == OpKind::kGet) returned += large_value_;
+    if (op.kind == OpKind::kGet) returned += large_value_bytes_;
   }
   const bool transaction = unsent_.size() > 1 && !gateway_.options.leaderless &&
                            bytes < gateway::CommandRun::kMaxBytes &&
                            returned <= txn::kMaxReturnedBytes &&
-                           draws_.Chance(kTransaction);
+                           random_.Chance(kTransactionPpm);
   if (transaction) {
     resp::AppendCommand({"MULTI"}, &requests_);
-    awaited_.push_back({Expected::kNotice});
+    awaited_replies_.push_back({ReplyKind::kAcknowledgement});
   }
   for (client::Operation& operation : unsent_) {
     AppendCommandFor(operation, &requests_);
-    awaited_.push_back({transaction ? Expected::kNotice : Expected::kCommand});
-    commands_.push_back({.operation = std::move(operation), .done = {}});
+    awaited_replies_.push_back(
+        {transaction ? ReplyKind::kAcknowledgement : ReplyKind::kCommand});
+    commands_.push_back({.operation = std::move(operation), .completion = {}});
   }
   if (transaction) {
     resp::AppendCommand({"EXEC"}, &requests_);
-    awaited_.push_back({Expected::kTransaction, unsent_.size()});
+    awaited_replies_.push_back({ReplyKind::kTransaction, unsent_.size()});
   }
   unsent_.clear();
 }
 
-void RespClient::DeliverPiece() {
+void RespClient::DeliverFragment() {
   if (requests_.empty()) return;
   const std::size_t size =
-      draws_.Chance(kUnfragmentedPpm)
+      random_.Chance(kUnfragmentedPpm)
           ? requests_.size()
-          : std::size_t(draws_.Between(1, std::int64_t(requests_.size())));
+          : std::size_t(random_.Between(1, std::int64_t(requests_.size())));
   const std::string piece = requests_.substr(0, size);
   requests_.erase(0, size);
   connection_->Feed(piece);
@@ -233,22 +236,22 @@ void RespClient::OnReplies(bool last) {
     const absl::StatusOr<bool> whole = resp::TakeReply(&rest, &reply);
     WR_CHECK_MSG(whole.ok(), whole.status().ToString());
     if (!*whole) break;
-    Take(reply);
+    HandleReply(reply);
   }
   replies_.erase(0, replies_.size() - rest.size());
 }
 
-void RespClient::Take(const Reply& reply) {
-  WR_CHECK(!awaited_.empty());
-  const Awaited awaited = awaited_.front();
-  awaited_.pop_front();
-  switch (awaited.what) {
-    case Expected::kNotice:
+void RespClient::HandleReply(const Reply& reply) {
+  WR_CHECK(!awaited_replies_.empty());
+  const AwaitedReply awaited = awaited_replies_.front();
+  awaited_replies_.pop_front();
+  switch (awaited.kind) {
+    case ReplyKind::kAcknowledgement:
       WR_CHECK_MSG(reply.kind != Reply::Kind::kError, reply.text);
       return;
-    case Expected::kCommand:
+    case ReplyKind::kCommand:
       return CompleteOldestCommand(reply);
-    case Expected::kTransaction:
+    case ReplyKind::kTransaction:
       break;
   }
   const bool error = reply.kind == Reply::Kind::kError;
@@ -261,9 +264,9 @@ void RespClient::Take(const Reply& reply) {
 void RespClient::CompleteOldestCommand(const Reply& reply) {
   Command command = std::move(commands_.front());
   commands_.pop_front();
-  Completion& done = command.done;
-  if (executed_ > 0) {
-    --executed_;
+  Completion& done = command.completion;
+  if (executed_count_ > 0) {
+    --executed_count_;
   } else {
     // The gateway did not begin the command, because one before it failed.
     WR_CHECK(gateway_.options.leaderless && reply.kind == Reply::Kind::kError);
@@ -271,30 +274,30 @@ void RespClient::CompleteOldestCommand(const Reply& reply) {
   }
   if (reply.kind == Reply::Kind::kError) {
     const bool read = wire::IsRead(command.operation.kind);
-    done.op_outcome = read ? OpOutcome::kFailed : FateOf(reply.text);
+    done.op_outcome = read ? OpOutcome::kFailed : OutcomeOfError(reply.text);
   } else {
     done.op_outcome = OpOutcome::kOk;
     ReadResult(reply, gateway_.options, &command.operation, &done.reply);
   }
   done.op = command.operation.op;
-  done.called = command.operation.called;
-  done.returned = env_->clock->Monotonic();
+  done.submitted_at = command.operation.submitted_at;
+  done.completed_at = env_->clock->Monotonic();
   done.operation = std::move(command.operation);
   sink_->OnCompleted(done);
-  if (WaitsTooLong()) ContinueLater(0);
+  if (OldestCommandTimedOut()) ContinueLater(0);
 }
 
-bool RespClient::WaitsTooLong() const {
+bool RespClient::OldestCommandTimedOut() const {
   return !commands_.empty() &&
-         env_->clock->Monotonic() - commands_.front().operation.called >
-             kPatience;
+         env_->clock->Monotonic() - commands_.front().operation.submitted_at >
+             kCommandTimeout;
 }
 
 // ---- operations of the gateway ----
 
 OpId RespClient::ReserveOpIds(std::size_t count) {
-  const OpId first = next_number_;
-  next_number_ = OpId{first.value() + count};
+  const OpId first = next_op_id_;
+  next_op_id_ = OpId{first.value() + count};
   return first;
 }
 
@@ -302,10 +305,10 @@ OpId RespClient::ReserveOpIds(std::size_t count) {
 // histories and oracles can name them. The gateway executes commands in order,
 // so `operation` belongs to the oldest commands that were not executed yet.
 // Returns how many commands `operation` executes.
-std::size_t RespClient::Tag(client::Operation* operation) const {
+std::size_t RespClient::TagWithCommandIds(client::Operation* operation) const {
   const auto command = [this](std::size_t i) -> const client::Operation& {
-    WR_CHECK(executed_ + i < commands_.size());
-    return commands_[executed_ + i].operation;
+    WR_CHECK(executed_count_ + i < commands_.size());
+    return commands_[executed_count_ + i].operation;
   };
   if (operation->kind == OpKind::kPut || operation->kind == OpKind::kDelete) {
     operation->op = command(0).op;
@@ -329,13 +332,15 @@ std::size_t RespClient::Tag(client::Operation* operation) const {
 void RespClient::Submit(std::uint64_t, client::Operation operation,
                         gateway::OperationSink* sink) {
   // After a failure, a leaderless gateway skips the remaining commands of the
-  // gateway::CommandRun. Process their replies first, so that Tag skips them
-  // too.
+  // gateway::CommandRun. Process their replies first, so that TagWithCommandIds
+  // skips them too.
   if (gateway_.options.leaderless) OnReplies(/*last=*/false);
   operation.op = ReserveOpIds(1);
-  const std::size_t commands = Tag(&operation);
+  const std::size_t commands = TagWithCommandIds(&operation);
   const bool added =
-      running_.try_emplace(operation.op, Running{sink, origin_, commands})
+      running_
+          .try_emplace(operation.op,
+                       RunningOp{sink, submitting_connection_, commands})
           .second;
   WR_CHECK(added);
   client_.Submit(std::move(operation));
@@ -344,15 +349,17 @@ void RespClient::Submit(std::uint64_t, client::Operation operation,
 void RespClient::OnCompleted(Completion& completion) {
   const auto it = running_.find(completion.op);
   WR_CHECK(it != running_.end());
-  const Running running = it->second;
+  const RunningOp running = it->second;
   running_.erase(it);
-  if (running.connection == connections_) Note(completion, running.commands);
-  origin_ = running.connection;
-  running.sink->OnOperation(completion);
-  origin_ = connections_;
+  if (running.connection == connection_count_)
+    RecordExecution(completion, running.commands);
+  submitting_connection_ = running.connection;
+  running.sink->OnOperationDone(completion);
+  submitting_connection_ = connection_count_;
 }
 
-void RespClient::Note(const Completion& completion, std::size_t commands) {
+void RespClient::RecordExecution(const Completion& completion,
+                                 std::size_t commands) {
   std::vector<txn::OpResult> results;
   if (completion.op_outcome == OpOutcome::kOk &&
       completion.operation.kind == OpKind::kBatch) {
@@ -372,12 +379,12 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
       completion.op_outcome == OpOutcome::kOk &&
       completion.operation.kind == OpKind::kGet &&
       (completion.reply.found || AlwaysDeletes(gateway_.options)) &&
-      commands_[executed_].operation.kind == OpKind::kDelete;
+      commands_[executed_count_].operation.kind == OpKind::kDelete;
   if (continues) return;
   for (std::size_t i = 0; i < commands; ++i) {
-    WR_CHECK(executed_ < commands_.size());
-    client::Operation& command = commands_[executed_].operation;
-    Completion& done = commands_[executed_++].done;
+    WR_CHECK(executed_count_ < commands_.size());
+    client::Operation& command = commands_[executed_count_].operation;
+    Completion& done = commands_[executed_count_++].completion;
     done.reason = completion.reason;
     done.node = completion.node;
     done.group = completion.group;
@@ -389,15 +396,15 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
     done.reply.value.clear();
     if (results.empty()) continue;
     if (done.group == GroupId{}) {  // several groups took part
-      const KeyPositions::Place place =
+      const KeyPositions::RequestPosition place =
           completion.operation.kind == OpKind::kRead
-              ? positions_.Find(completion.op, KeyPositions::Use::kRead,
+              ? positions_.Find(completion.op, KeyPositions::Access::kRead,
                                 command.key)
-              : positions_.Find(command.op, KeyPositions::Use::kWrite,
+              : positions_.Find(command.op, KeyPositions::Access::kWrite,
                                 command.key);
       done.group = place.group;
-      done.reply.token = {place.at.index, place.at.term.value()};
-      command.epoch = place.routed;
+      done.reply.token = {place.position.index, place.position.term.value()};
+      command.epoch = place.routing_epoch;
     }
     SetOwnershipEpoch(command.key, completion.operation.epoch, &done.reply);
     // A put in a batch does not read. Its tag is its own id, as for a single
@@ -406,7 +413,7 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
     if (completion.operation.kind == OpKind::kRead) continue;
     // Record the order within the batch, because a read in it sees the writes
     // before it.
-    done.place = static_cast<std::uint32_t>(i + 1);
+    done.position_in_multi = static_cast<std::uint32_t>(i + 1);
     if (command.kind != OpKind::kGet) continue;
     done.reply.read_level = {wire::ReadLevelKind::kStrong, 0};
   }
@@ -418,9 +425,9 @@ void RespClient::Note(const Completion& completion, std::size_t commands) {
 void RespClient::SetOwnershipEpoch(Slice key, ShardEpoch routed,
                                    wire::ClientReply* reply) {
   if (reply->position.index == LogIndex()) return;
-  reply->since = client_.Table().FindUserKey(key).since;
-  if (reply->since <= routed) return;
-  reply->since = {};
+  reply->owned_since_epoch = client_.Table().FindUserKey(key).since_epoch;
+  if (reply->owned_since_epoch <= routed) return;
+  reply->owned_since_epoch = {};
   reply->position = {};
 }
 

@@ -58,26 +58,26 @@ class RespClient final : private gateway::Cluster,
   // From now on, the client no longer breaks its connection at random.
   void KeepConnections() { breaks_connections_ = false; }
   // True if all groups know the outcomes of this client's transactions.
-  bool idle() const { return client_.open() == 0; }
+  bool idle() const { return client_.open_transactions() == 0; }
 
  private:
   struct Command {
     client::Operation operation;
     // The cluster's response. Outcome and value are taken from the RESP reply.
-    client::Completion done;
+    client::Completion completion;
   };
   // What the next reply answers.
-  enum class Expected : std::uint8_t {
-    kNotice,       // HELLO, MULTI, or a command between MULTI and EXEC
-    kCommand,      // the oldest command
-    kTransaction,  // EXEC: the oldest `Awaited::commands` commands
+  enum class ReplyKind : std::uint8_t {
+    kAcknowledgement,  // HELLO, MULTI, or a command between MULTI and EXEC
+    kCommand,          // the oldest command
+    kTransaction,      // EXEC: the oldest `AwaitedReply::commands` commands
   };
-  struct Awaited {
-    Expected what = Expected::kNotice;
+  struct AwaitedReply {
+    ReplyKind kind = ReplyKind::kAcknowledgement;
     std::size_t commands = 0;  // kTransaction
   };
   // An operation that the cluster executes for the gateway.
-  struct Running {
+  struct RunningOp {
     gateway::OperationSink* sink = nullptr;
     std::uint64_t connection = 0;
     std::size_t commands = 0;
@@ -88,26 +88,27 @@ class RespClient final : private gateway::Cluster,
   // an unknown outcome.
   void Disconnect();
   void SendUnsentCommands();
-  void DeliverPiece();
+  void DeliverFragment();
   void ContinueLater(Nanos pause);
   void OnTimer(std::uint64_t cookie) override;
 
   // gateway::ReplySink.
   std::string* output() override { return &replies_; }
   void OnReplies(bool last) override;
-  void Take(const resp::Reply& reply);
+  void HandleReply(const resp::Reply& reply);
   // Completes the oldest command with `reply`.
   void CompleteOldestCommand(const resp::Reply& reply);
   // True if the oldest command has waited longer than kPatience.
-  bool WaitsTooLong() const;
+  bool OldestCommandTimedOut() const;
 
   // gateway::Cluster.
   void Submit(std::uint64_t lane_hint, client::Operation operation,
               gateway::OperationSink* sink) override;
   OpId ReserveOpIds(std::size_t count) override;
-  std::size_t Tag(client::Operation* operation) const;
+  std::size_t TagWithCommandIds(client::Operation* operation) const;
   void OnCompleted(client::Completion& completion) override;
-  void Note(const client::Completion& completion, std::size_t commands);
+  void RecordExecution(const client::Completion& completion,
+                       std::size_t commands);
   // Sets reply->since to the version of the shard table in which the group got
   // `key`. `routed`: the version that was used to choose the group.
   void SetOwnershipEpoch(Slice key, ShardEpoch routed,
@@ -118,28 +119,28 @@ class RespClient final : private gateway::Cluster,
 
   env::Env* const env_;
   client::CompletionSink* const sink_;
-  const std::uint64_t large_value_;
+  const std::uint64_t large_value_bytes_;
   client::MultiGroupClient client_;
   KeyPositions positions_;
   gateway::Gateway gateway_;
-  RandomStream draws_;
-  OpId next_number_;
+  RandomStream random_;
+  OpId next_op_id_;
   env::TimerId timer_;
   bool breaks_connections_ = true;
 
   std::vector<client::Operation> unsent_;  // submitted, not sent yet
   std::string requests_;                   // sent, not arrived yet
   std::string replies_;
-  std::deque<Awaited> awaited_;
+  std::deque<AwaitedReply> awaited_replies_;
   // Sent and not answered, oldest first. The cluster has executed the first
-  // `executed_` of them.
+  // `executed_count_` of them.
   std::deque<Command> commands_;
-  std::size_t executed_ = 0;
-  std::map<OpId, Running> running_;
-  std::uint64_t connections_ = 0;  // so far
+  std::size_t executed_count_ = 0;
+  std::map<OpId, RunningOp> running_;
+  std::uint64_t connection_count_ = 0;  // so far
   // The connection for which the gateway submits operations now. It may be a
   // broken connection whose unfinished command needs a further operation.
-  std::uint64_t origin_ = 0;
+  std::uint64_t submitting_connection_ = 0;
   std::optional<gateway::Connection> connection_;
 };
 

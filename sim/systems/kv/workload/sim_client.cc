@@ -25,17 +25,17 @@ OpId FirstTxnOf(NodeId client, Incarnation incarnation) {
 // This bit marks the id of the read in a read-modify-write.
 constexpr std::uint64_t kReadFirst = std::uint64_t{1} << 59;
 
-constexpr std::uint64_t kNextCall = 0;
-constexpr std::uint64_t kCreateIndex = 1;
+constexpr std::uint64_t kNextCallTimer = 0;
+constexpr std::uint64_t kCreateIndexTimer = 1;
 
 // The id of all operations that create the index.
 constexpr OpId kIndexOp{std::uint64_t{1} << 60};
 constexpr char kIndexPrefix[] = "k";
 
-client::ShardedOptions GroupsOf(const SimClientOptions& options) {
+client::ShardedOptions ShardedOptionsOf(const SimClientOptions& options) {
   return {.client = options.client,
           .groups = options.groups,
-          .directory = options.directory,
+          .directory_nodes = options.directory,
           .initial_shards = options.initial_shards,
           .next_op = nullptr,
           .refresh_interval = options.refresh_interval};
@@ -49,31 +49,31 @@ SimClient::SimClient(const SimClientOptions& options, env::Env* env,
       env_(env),
       source_(source),
       recorder_(recorder),
-      client_(GroupsOf(options), env, this) {
+      client_(ShardedOptionsOf(options), env, this) {
   if (options.through == ClientPath::kLibrary) return;
   client::CompletionSink* const sink = this;
-  resp_ = std::make_unique<RespClient>(
-      GroupsOf(options), FirstTxnOf(env->self, options.client.incarnation),
-      options.write_level, options.read_level,
-      source->spec().max_value_size.value_or(0), env, sink);
+  resp_client_ = std::make_unique<RespClient>(
+      ShardedOptionsOf(options),
+      FirstTxnOf(env->self, options.client.incarnation), options.write_level,
+      options.read_level, source->spec().max_value_size.value_or(0), env, sink);
 }
 
 void SimClient::Start(Nanos elapsed) {
-  origin_ = env_->clock->Monotonic() - elapsed;
-  resp_ != nullptr ? resp_->Start() : client_.Start();
+  scenario_start_ = env_->clock->Monotonic() - elapsed;
+  resp_client_ != nullptr ? resp_client_->Start() : client_.Start();
   if (options_.index_at > 0) {  // at once, if the client starts after that time
     env_->fibers->ArmTimer(std::max<Nanos>(0, options_.index_at - elapsed),
-                           this, kCreateIndex);
+                           this, kCreateIndexTimer);
   }
-  ArmNext();
+  ScheduleNextCall();
 }
 
 void SimClient::StartScript(std::vector<PlannedOp> script, std::size_t window,
                             std::function<void()> on_done) {
-  WR_CHECK(window > 0 && resp_ == nullptr);
+  WR_CHECK(window > 0 && resp_client_ == nullptr);
   scripted_ = true;
   script_ = std::move(script);
-  window_ = window;
+  max_in_flight_ = window;
   on_done_ = std::move(on_done);
   client_.Start();
   CallScripted();
@@ -82,26 +82,26 @@ void SimClient::StartScript(std::vector<PlannedOp> script, std::size_t window,
 void SimClient::Stop() {
   stopped_ = true;
   env_->fibers->CancelTimer(timer_);
-  if (expiry_ != nullptr) expiry_->Stop();
+  if (expiry_reader_ != nullptr) expiry_reader_->Stop();
 }
 
 void SimClient::BeginFairLoad() {
   max_calls_.reset();
-  if (resp_ != nullptr) resp_->KeepConnections();
-  if (std::exchange(armed_, false)) env_->fibers->CancelTimer(timer_);
-  if (options_.open_loop || in_flight_ == 0) ArmNext();
+  if (resp_client_ != nullptr) resp_client_->KeepConnections();
+  if (std::exchange(timer_armed_, false)) env_->fibers->CancelTimer(timer_);
+  if (options_.open_loop || in_flight_ == 0) ScheduleNextCall();
 }
 
-void SimClient::ArmNext() {
+void SimClient::ScheduleNextCall() {
   if (stopped_) return;
   if (max_calls_ && next_ordinal_ >= *max_calls_) return;
-  if (!source_->Has(options_.number, next_ordinal_)) return;
-  const Nanos elapsed = env_->clock->Monotonic() - origin_;
+  if (!source_->HasOperation(options_.number, next_ordinal_)) return;
+  const Nanos elapsed = env_->clock->Monotonic() - scenario_start_;
   // A Redis (RESP) client may send several operations at once, which skips the
   // pauses between them. With an open pace, add these pauses now, so that the
   // rate stays the same.
   std::uint64_t ordinal = next_ordinal_;
-  while (resp_ != nullptr && options_.open_loop && ordinal > 1 &&
+  while (resp_client_ != nullptr && options_.open_loop && ordinal > 1 &&
          source_->IsPipelinedWithPrevious(options_.number, ordinal - 1)) {
     --ordinal;
   }
@@ -109,25 +109,25 @@ void SimClient::ArmNext() {
   for (; ordinal <= next_ordinal_ && pause < LoadCurve::kForever; ++ordinal) {
     pause += source_->PauseBefore(options_.number, ordinal, elapsed + pause);
   }
-  due_ = elapsed + pause;
-  source_->Scheduled(options_.number, due_);
-  timer_ = env_->fibers->ArmTimer(pause, this, kNextCall);
-  armed_ = true;
+  last_due_time_ = elapsed + pause;
+  source_->RecordDueTime(options_.number, last_due_time_);
+  timer_ = env_->fibers->ArmTimer(pause, this, kNextCallTimer);
+  timer_armed_ = true;
 }
 
 void SimClient::OnTimer(std::uint64_t cookie) {
-  if (cookie == kCreateIndex) return CreateIndex();
-  armed_ = false;
+  if (cookie == kCreateIndexTimer) return CreateIndex();
+  timer_armed_ = false;
   CallNext();
-  if (options_.open_loop) ArmNext();
+  if (options_.open_loop) ScheduleNextCall();
 }
 
 void SimClient::CallNext() {
   if (stopped_) return;
-  const bool after_load = due_ >= options_.load_length;
+  const bool after_load = last_due_time_ >= options_.load_length;
   Call(source_->Make(options_.number, next_ordinal_++, after_load));
-  while (resp_ != nullptr && NextIsPipelined()) {
-    source_->Scheduled(options_.number, due_);
+  while (resp_client_ != nullptr && NextIsPipelined()) {
+    source_->RecordDueTime(options_.number, last_due_time_);
     Call(source_->Make(options_.number, next_ordinal_++, after_load));
   }
 }
@@ -136,12 +136,13 @@ bool SimClient::NextIsPipelined() const {
   if (max_calls_ && next_ordinal_ >= *max_calls_) {
     return false;
   }
-  return source_->Has(options_.number, next_ordinal_) &&
+  return source_->HasOperation(options_.number, next_ordinal_) &&
          source_->IsPipelinedWithPrevious(options_.number, next_ordinal_);
 }
 
 void SimClient::CallScripted() {
-  while (!stopped_ && in_flight_ < window_ && script_next_ < script_.size()) {
+  while (!stopped_ && in_flight_ < max_in_flight_ &&
+         script_next_ < script_.size()) {
     Call(std::move(script_[script_next_++]));
   }
 }
@@ -149,7 +150,7 @@ void SimClient::CallScripted() {
 namespace {
 
 // A record is written whole, by a batch of one operation.
-client::Operation RecordPut(const PlannedOp& op, wire::WriteLevel level) {
+client::Operation MakeRecordPut(const PlannedOp& op, wire::WriteLevel level) {
   return client::BatchOperation(op.id,
                                 {.expects = {},
                                  .ops = {{.kind = txn::Op::Kind::kPut,
@@ -174,34 +175,35 @@ void SimClient::Call(PlannedOp op) {
   operation.read_level = options_.read_level;
   operation.value = op.value;
   if (op.is_record) {
-    operation = RecordPut(op, options_.write_level);
+    operation = MakeRecordPut(op, options_.write_level);
     operation.key = op.key;  // decides which shard gets the batch
   }
-  if (op.merge && options_.merges) {
+  if (op.merge && options_.cluster_merges) {
     operation = client::BatchOperation(
-        op.id, {.expects = {}, .ops = {ChangeOf(*op.merge, op.id)}},
+        op.id, {.expects = {}, .ops = {MergeOpOf(*op.merge, op.id)}},
         options_.write_level);
     operation.key = op.key;
   }
   const OpId id = op.id;
   const bool expiring = options_.put_ttl > 0 && !scripted_ &&
                         op.kind == wire::OpKind::kPut &&
-                        due_ < options_.load_length;
-  recorder_->Called(options_.number, op, operation);
-  key_of_.emplace(op.id.value(), op.key_number);
+                        last_due_time_ < options_.load_length;
+  recorder_->RecordCall(options_.number, op, operation);
+  key_number_by_op_.emplace(op.id.value(), op.key_number);
   ++in_flight_;
-  if (env_->trace->on(env::Component::kClient)) {
+  if (env_->trace->enabled(env::Component::kClient)) {
     env_->trace->Log(env::Component::kClient, "op.invoke", op.key);
   }
-  if (op.merge && !options_.merges) {
+  if (op.merge && !options_.cluster_merges) {
     operation.op = OpId(kReadFirst | op.id.value());
     operation.kind = wire::OpKind::kGet;
     operation.value.clear();
-    changes_.emplace(operation.op, std::move(op));
+    pending_merges_.emplace(operation.op, std::move(op));
   }
-  if (resp_ != nullptr) return resp_->Submit(std::move(operation));
+  if (resp_client_ != nullptr)
+    return resp_client_->Submit(std::move(operation));
   client_.Submit(std::move(operation));
-  if (expiring) expiry().Write(id, options_.put_ttl);
+  if (expiring) expiry_reader().Write(id, options_.put_ttl);
 }
 
 // ---- queries ----
@@ -216,8 +218,8 @@ void SimClient::StartQuery(const query::Query& query, OpId op,
       query,
       client::QueryOptions{.level = options_.read_level,
                            .deadline = options_.client.deadline,
-                           .pin_level = options_.client.register_level,
-                           .examine = examine},
+                           .pin_level = options_.client.session_open_level,
+                           .max_examined = examine},
       env_, groups);
   runner->Start(op, [this, op, done = std::move(done)](
                         absl::StatusOr<query::QueryResult> answer,
@@ -243,11 +245,11 @@ void SimClient::SendRequest(const query::Query& query, OpId op,
 
 void SimClient::CallScan(const PlannedOp& op) {
   query::Query scan;
-  if (op.counts) {
+  if (op.is_count_query) {
     scan.select.verb = query::Verb::kCount;
     scan.keys = shard::RangeOfPrefix(op.key.substr(0, op.key.size() - 1));
   } else {
-    scan.select.limit = op.rows;
+    scan.select.limit = op.row_limit;
     scan.select.descending = op.descending;
     // A query uses the index only if all its keys have the index's prefix.
     if (!op.color.empty() && absl::StartsWith(op.key, kIndexPrefix)) {
@@ -264,13 +266,13 @@ void SimClient::CallScan(const PlannedOp& op) {
                          .left = {.field = "color"},
                          .literals = {{.text = op.color}}};
   }
-  recorder_->ScanCalled(options_.number, op, scan, options_.read_level);
+  recorder_->RecordScanCall(options_.number, op, scan, options_.read_level);
   ++in_flight_;
-  StartQuery(scan, op.id, op.examine,
+  StartQuery(scan, op.id, op.keys_per_page,
              [this, op](const absl::StatusOr<query::QueryResult>& answer,
                         wire::ReadLevel given) {
                --in_flight_;
-               recorder_->ScanReturned(op, answer, given);
+               recorder_->RecordScanReturn(op, answer, given);
                AfterReturn();
              });
 }
@@ -281,10 +283,10 @@ void SimClient::CreateIndex() {
   const query::IndexCommand order{
       .kind = query::IndexCommand::Kind::kCreate,
       .spec = {.name = "by_color", .prefix = kIndexPrefix, .field = "color"}};
-  index_ = std::make_unique<client::IndexRunner>(
-      order, options_.client.register_level, groups);
-  index_->Start(kIndexOp, [this](const auto&) {
-    const auto ended = std::move(index_);  // keeps the runner alive
+  index_runner_ = std::make_unique<client::IndexRunner>(
+      order, options_.client.session_open_level, groups);
+  index_runner_->Start(kIndexOp, [this](const auto&) {
+    const auto ended = std::move(index_runner_);  // keeps the runner alive
   });
 }
 
@@ -310,10 +312,10 @@ void SimClient::CallTxn(PlannedOp op) {
   if (updates_ == nullptr) {
     client::GroupAccess* const groups = this;
     const client::TxnOptions txn{
-        .write_level = options_.client.register_level,
-        .vote_level = options_.client.register_level,
+        .write_level = options_.client.session_open_level,
+        .vote_level = options_.client.session_open_level,
         .deadline = options_.client.deadline,
-        .first_txn = FirstTxnOf(env_->self, options_.client.incarnation)};
+        .txn_id_base = FirstTxnOf(env_->self, options_.client.incarnation)};
     updates_ = std::make_unique<client::UpdateRunner>(
         client::UpdateOptions{.txn = txn,
                               .isolation = options_.isolation,
@@ -324,7 +326,7 @@ void SimClient::CallTxn(PlannedOp op) {
     const std::optional<HeldLock> held = std::exchange(lock_, std::nullopt);
     TxnSource::PlanLock(held ? &*held : nullptr, env_->clock->Wall(), &op.txn);
   }
-  recorder_->TxnCalled(options_.number, op);
+  recorder_->RecordTxnCall(options_.number, op);
   ++in_flight_;
   if (op.txn.by_query) return CallAudit(op);
   const OpId id = op.id;
@@ -337,29 +339,29 @@ void SimClient::CallTxn(PlannedOp op) {
       },
       [this, planned](const client::UpdateResult& result) {
         --in_flight_;
-        recorder_->TxnReturned(*planned, options_.isolation, result);
+        recorder_->RecordTxnReturn(*planned, options_.isolation, result);
         if (result.op_outcome == client::OpOutcome::kOk) {
           if (auto taken = LockTaken(planned->txn, result.writes))
             lock_ = taken;
-          ReadAgainLater(*planned, result);
+          ScheduleExpiryRead(*planned, result);
         }
         AfterReturn();
       });
 }
 
-void SimClient::ReadAgainLater(const PlannedOp& op,
-                               const client::UpdateResult& result) {
+void SimClient::ScheduleExpiryRead(const PlannedOp& op,
+                                   const client::UpdateResult& result) {
   if (stopped_ || op.txn.ttl == 0 || result.writes.empty()) return;
-  expiry().OnWritten(op.id, result.writes.front().key, op.txn.ttl);
+  expiry_reader().OnWritten(op.id, result.writes.front().key, op.txn.ttl);
 }
 
-ExpiryReader& SimClient::expiry() {
-  if (expiry_ == nullptr) {
-    expiry_ = std::make_unique<ExpiryReader>(
+ExpiryReader& SimClient::expiry_reader() {
+  if (expiry_reader_ == nullptr) {
+    expiry_reader_ = std::make_unique<ExpiryReader>(
         ExpiryReader::Options{.client = options_.number,
                               .read_level = options_.read_level,
-                              .write_level = options_.client.register_level,
-                              .through_log = options_.log_hides_expired},
+                              .write_level = options_.client.session_open_level,
+                              .reads_through_log = options_.log_hides_expired},
         env_, &client_,
         [this](const query::Query& query, OpId id,
                client::QueryRunner::Done done) {
@@ -367,7 +369,7 @@ ExpiryReader& SimClient::expiry() {
         },
         recorder_);
   }
-  return *expiry_;
+  return *expiry_reader_;
 }
 
 // Reads all accounts with a snapshot query, and records it as a transaction.
@@ -381,19 +383,20 @@ void SimClient::CallAudit(const PlannedOp& op) {
                    .op_outcome = client::OpOutcome::kFailed,
                    .reason = wire::Outcome::kUnavailable,
                    .attempts = 1};
-               if (answer.ok() && !answer->next) {
+               if (answer.ok() && !answer->continue_after) {
                  result.op_outcome = client::OpOutcome::kOk;
-                 result.groups = std::uint32_t(answer->groups.size());
-                 result.read = VersionsIn(*answer, op.txn.keys);
-                 recorder_->TxnQueried(op, *answer);
+                 result.group_count = std::uint32_t(answer->groups.size());
+                 result.read_versions = VersionsIn(*answer, op.txn.keys);
+                 recorder_->RecordTxnQuery(op, *answer);
                }
                --in_flight_;
-               recorder_->TxnReturned(op, options_.isolation, result);
+               recorder_->RecordTxnReturn(op, options_.isolation, result);
                AfterReturn();
              });
 }
 
-void SimClient::WriteChanged(const PlannedOp& op, client::Completion& read) {
+void SimClient::WriteModifiedValue(const PlannedOp& op,
+                                   client::Completion& read) {
   client::Operation write = std::move(read.operation);
   write.op = op.id;
   write.kind = wire::OpKind::kPut;
@@ -402,8 +405,8 @@ void SimClient::WriteChanged(const PlannedOp& op, client::Completion& read) {
     read.operation = std::move(write);
     return OnCompleted(read);
   }
-  write.called = 0;
-  write.value = ValueAfter(*op.merge, read.reply.value);
+  write.submitted_at = 0;
+  write.value = ApplyMergePlan(*op.merge, read.reply.value);
   if (IsSetKey(op.key)) {
     had_element_[op.id] = HasElement(*op.merge, read.reply.value);
   }
@@ -412,7 +415,7 @@ void SimClient::WriteChanged(const PlannedOp& op, client::Completion& read) {
 
 // For a change of a set, the history needs to know whether the set had the
 // element (merge_plan.h).
-void SimClient::NoteElement(client::Completion& completion) {
+void SimClient::RecordElementPresence(client::Completion& completion) {
   if (const auto had = had_element_.extract(completion.op); !had.empty()) {
     completion.reply.found = had.mapped();
   } else if (completion.op_outcome == client::OpOutcome::kOk) {
@@ -424,32 +427,34 @@ void SimClient::NoteElement(client::Completion& completion) {
 }
 
 void SimClient::OnCompleted(client::Completion& completion) {
-  if (expiry_ != nullptr && expiry_->HandleCompletion(completion)) return;
-  if (completion.operation.to_group) {
+  if (expiry_reader_ != nullptr && expiry_reader_->HandleCompletion(completion))
+    return;
+  if (completion.operation.addressed_to_group) {
     const auto query = queries_.find(completion.op);
     if (query != queries_.end()) return query->second->OnCompleted(completion);
     if (completion.op == kIndexOp) {
-      if (index_ != nullptr) index_->OnCompleted(completion);
+      if (index_runner_ != nullptr) index_runner_->OnCompleted(completion);
     } else if (updates_ != nullptr) {
-      recorder_->TxnStepReturned(completion, Table().placement());
+      recorder_->RecordTxnStep(completion, Table().placement());
       updates_->HandleCompletion(completion);
     }
     return;
   }
-  if (const auto change = changes_.extract(completion.op); !change.empty()) {
-    return WriteChanged(change.mapped(), completion);
+  if (const auto change = pending_merges_.extract(completion.op);
+      !change.empty()) {
+    return WriteModifiedValue(change.mapped(), completion);
   }
   WR_CHECK(in_flight_ > 0);
   --in_flight_;
-  if (IsSetKey(completion.operation.key)) NoteElement(completion);
-  recorder_->Returned(completion);
-  const auto it = key_of_.find(completion.op.value());
-  WR_CHECK(it != key_of_.end());
+  if (IsSetKey(completion.operation.key)) RecordElementPresence(completion);
+  recorder_->RecordReturn(completion);
+  const auto it = key_number_by_op_.find(completion.op.value());
+  WR_CHECK(it != key_number_by_op_.end());
   if (completion.op_outcome == client::OpOutcome::kOk) {
     source_->RecordSeenVersion(it->second, completion.reply.tag);
   }
-  key_of_.erase(it);
-  if (env_->trace->on(env::Component::kClient)) {
+  key_number_by_op_.erase(it);
+  if (env_->trace->enabled(env::Component::kClient)) {
     env_->trace->Log(env::Component::kClient, "op.return",
                      client::OpOutcomeName(completion.op_outcome));
   }
@@ -464,7 +469,7 @@ void SimClient::AfterReturn() {
     }
     return;
   }
-  if (!options_.open_loop && in_flight_ == 0) ArmNext();
+  if (!options_.open_loop && in_flight_ == 0) ScheduleNextCall();
 }
 
 }  // namespace wringer::sim

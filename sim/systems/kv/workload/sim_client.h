@@ -50,7 +50,7 @@ struct SimClientOptions {
   bool open_loop = false;
   // True: the cluster merges changes of counters and sets. False: the client
   // reads the value, changes it and writes it back.
-  bool merges = false;
+  bool cluster_merges = false;
   std::optional<std::uint64_t> operations;  // per client; unset: no limit
   Nanos index_at = 0;  // when this client creates an index; 0: never
   // Writes from this time on spare some keys (op_source.h).
@@ -88,13 +88,16 @@ class SimClient final : private client::CompletionSink,
   void BeginFairLoad();
 
   // True if no call is under way, and no further one will be made.
-  bool finished() const { return in_flight_ == 0 && (stopped_ || !armed_); }
+  bool finished() const {
+    return in_flight_ == 0 && (stopped_ || !timer_armed_);
+  }
   // True if every call has returned, no index is being created, and all groups
   // know the outcomes of this client's transactions.
   bool idle() const {
-    return in_flight_ == 0 && index_ == nullptr &&
-           (resp_ == nullptr || resp_->idle()) &&
-           (updates_ == nullptr || updates_->transactions().open() == 0);
+    return in_flight_ == 0 && index_runner_ == nullptr &&
+           (resp_client_ == nullptr || resp_client_->idle()) &&
+           (updates_ == nullptr ||
+            updates_->transactions().open_transactions() == 0);
   }
 
  private:
@@ -105,7 +108,7 @@ class SimClient final : private client::CompletionSink,
     client_.SubmitTo(group, std::move(operation));
   }
   void OnTimer(std::uint64_t cookie) override;
-  void ArmNext();
+  void ScheduleNextCall();
   void CallNext();
   // Whether the next operation is called together with the previous one.
   bool NextIsPipelined() const;
@@ -113,13 +116,14 @@ class SimClient final : private client::CompletionSink,
   void Call(PlannedOp op);
   void CallScan(const PlannedOp& op);
   // Writes the value that `read` returned, with the change of `op` applied.
-  void WriteChanged(const PlannedOp& op, client::Completion& read);
-  void NoteElement(client::Completion& completion);
+  void WriteModifiedValue(const PlannedOp& op, client::Completion& read);
+  void RecordElementPresence(client::Completion& completion);
   void CallTxn(PlannedOp op);
   // Plans a read of a value that the transaction has written with a time to
   // live.
-  void ReadAgainLater(const PlannedOp& op, const client::UpdateResult& result);
-  ExpiryReader& expiry();
+  void ScheduleExpiryRead(const PlannedOp& op,
+                          const client::UpdateResult& result);
+  ExpiryReader& expiry_reader();
   void CallAudit(const PlannedOp& op);
   void CreateIndex();
   void StartQuery(const query::Query& query, OpId op, std::uint32_t examine,
@@ -131,14 +135,15 @@ class SimClient final : private client::CompletionSink,
   env::Env* const env_;
   OpSource* const source_;
   Recorder* const recorder_;
-  client::ShardedClient client_;      // not started if there is a resp_
-  std::unique_ptr<RespClient> resp_;  // for ClientPath::kResp
+  client::ShardedClient client_;  // not started if there is a resp_client_
+  std::unique_ptr<RespClient> resp_client_;  // for ClientPath::kResp
 
   std::optional<std::uint64_t> max_calls_ = options_.operations;
   bool stopped_ = false;
-  bool armed_ = false;  // `timer_` will make the next call
-  Nanos origin_ = 0;    // start of the scenario, on this client's clock
-  Nanos due_ = 0;  // due time of the last scheduled operation, from origin_
+  bool timer_armed_ = false;  // `timer_` will make the next call
+  Nanos scenario_start_ = 0;  // start of the scenario, on this client's clock
+  // Due time of the last scheduled operation, from scenario_start_.
+  Nanos last_due_time_ = 0;
   std::uint64_t next_ordinal_ = 0;
   std::uint64_t in_flight_ = 0;
   env::TimerId timer_;
@@ -146,20 +151,22 @@ class SimClient final : private client::CompletionSink,
   bool scripted_ = false;
   std::vector<PlannedOp> script_;
   std::size_t script_next_ = 0;
-  std::size_t window_ = 1;
+  std::size_t max_in_flight_ = 1;
   std::function<void()> on_done_;
   // Key of each call under way, by op id. Never iterated.
-  absl::flat_hash_map<std::uint64_t, std::uint64_t> key_of_;
+  absl::flat_hash_map<std::uint64_t, std::uint64_t> key_number_by_op_;
   std::map<OpId, std::unique_ptr<client::QueryRunner>> queries_;
-  // Without `merges`: changes of counters and sets that wait for the read of
-  // the old value, by the id of that read.
-  std::map<OpId, PlannedOp> changes_;
+  // Without `cluster_merges`: changes of counters and sets that wait for the
+  // read of the old value, by the id of that read.
+  std::map<OpId, PlannedOp> pending_merges_;
   std::map<OpId, bool> had_element_;  // what that read has shown, by change
-  std::unique_ptr<client::IndexRunner> index_;  // while an index is created
-  std::unique_ptr<client::UpdateRunner>
-      updates_;                           // made for the first transaction
-  std::unique_ptr<ExpiryReader> expiry_;  // made for the first time to live
-  std::optional<HeldLock> lock_;          // used by the next `lock` txn
+  // While an index is created.
+  std::unique_ptr<client::IndexRunner> index_runner_;
+  // Made for the first transaction.
+  std::unique_ptr<client::UpdateRunner> updates_;
+  // Made for the first time to live.
+  std::unique_ptr<ExpiryReader> expiry_reader_;
+  std::optional<HeldLock> lock_;  // used by the next `lock` txn
 };
 
 }  // namespace wringer::sim

@@ -13,10 +13,10 @@ namespace wringer::sim {
 namespace {
 
 constexpr std::int64_t kFirstDeposit = 100;
-constexpr std::uint64_t kMultiKeys = 32;
-constexpr std::uint64_t kPairs = 8;
-constexpr std::uint64_t kLocks = 3;
-constexpr std::uint64_t kMaxQueried = 1000;
+constexpr std::uint64_t kMultiTxnKeyCount = 32;
+constexpr std::uint64_t kPairCount = 8;
+constexpr std::uint64_t kLockCount = 3;
+constexpr std::uint64_t kMaxKeysForQueryAudit = 1000;
 constexpr Nanos kLease = 20 * kMillisecond;
 
 // A lock is stored as "7 1200": token 7, held until 1200 ns. The token counts
@@ -27,7 +27,7 @@ struct Lock {
   Nanos until = 0;
 };
 
-Lock LockIn(Slice value) {
+Lock ParseLock(Slice value) {
   Lock lock;
   const std::pair<Slice, Slice> parts =
       absl::StrSplit(value, absl::MaxSplits(' ', 1));
@@ -54,7 +54,7 @@ PlannedTxn TxnSource::MakeAudit() const {
 }
 
 PlannedTxn TxnSource::Make(ScriptKind kind, OpId id, bool after_load) const {
-  RandomDraw draw(RandomKey(seed_, Purpose("workload.txn")), id.value());
+  RandomDraw draw(RandomKey(seed_, PurposeId("workload.txn")), id.value());
   PlannedTxn planned{.kind = kind};
   // With `newest`, writes use kPutPart, which overwrites bytes within a value
   // and exists only in the newest log format. Do not use it under read
@@ -63,19 +63,19 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id, bool after_load) const {
   planned.newest =
       spec_.newest && spec_.levels.isolation != txn::Isolation::kReadCommitted;
   if (kind == ScriptKind::kPair) {
-    const std::uint64_t pair = draw.Below(kPairs);
+    const std::uint64_t pair = draw.Below(kPairCount);
     // The two keys are far apart, so they are usually in different shards.
-    planned.keys = {KeyName(pair, 2 * kPairs, "left"),
-                    KeyName(pair + kPairs, 2 * kPairs, "right")};
+    planned.keys = {KeyName(pair, 2 * kPairCount, "left"),
+                    KeyName(pair + kPairCount, 2 * kPairCount, "right")};
     if (draw.Below(2) == 0) std::swap(planned.keys[0], planned.keys[1]);
     planned.amount = draw.Between(20, 150);
     if (draw.Below(3) == 0) planned.amount = -planned.amount;
     return planned;
   }
   if (kind == ScriptKind::kLock) {
-    const std::uint64_t lock = draw.Below(kLocks);
-    planned.keys = {KeyName(lock, 2 * kLocks, "lock")};
-    planned.resource = KeyName(lock + kLocks, 2 * kLocks, "guarded");
+    const std::uint64_t lock = draw.Below(kLockCount);
+    planned.keys = {KeyName(lock, 2 * kLockCount, "lock")};
+    planned.resource = KeyName(lock + kLockCount, 2 * kLockCount, "guarded");
     planned.fencing = spec_.fencing;
     return planned;
   }
@@ -83,11 +83,12 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id, bool after_load) const {
     PlannedTxn audit = MakeAudit();
     // The query returns all keys, so it is used only if they fit into one
     // answer.
-    audit.by_query = draw.Below(2) == 0 && spec_.keys.count <= kMaxQueried;
+    audit.by_query =
+        draw.Below(2) == 0 && spec_.keys.count <= kMaxKeysForQueryAudit;
     return audit;
   }
   const bool transfer = kind == ScriptKind::kTransfer;
-  const std::uint64_t all = transfer ? spec_.accounts : kMultiKeys;
+  const std::uint64_t all = transfer ? spec_.accounts : kMultiTxnKeyCount;
   const std::uint64_t count = transfer ? 2 : 2 + draw.Below(3);
   // The chain of versions shows a lost transaction even after later ones. Only
   // a value that fails to expire must be left alone.
@@ -100,7 +101,7 @@ PlannedTxn TxnSource::Make(ScriptKind kind, OpId id, bool after_load) const {
     if (is_new) planned.keys.push_back(std::move(key));
   }
   planned.amount = draw.Between(1, 30);
-  planned.writes = static_cast<std::uint32_t>(draw.Below(1 << count));
+  planned.write_mask = static_cast<std::uint32_t>(draw.Below(1 << count));
   if (!transfer && spec_.ttl > 0) {
     planned.ttl = draw.Below(2) == 0 ? spec_.ttl : 0;
     planned.newest = false;  // kPutPart would keep the old expiry time
@@ -121,13 +122,13 @@ std::optional<HeldLock> LockTaken(const PlannedTxn& planned,
       writes.empty()) {
     return std::nullopt;
   }
-  return HeldLock{planned.resource, LockIn(writes[0].value).token};
+  return HeldLock{planned.resource, ParseLock(writes[0].value).token};
 }
 
 std::int64_t NumberIn(const PlannedTxn& planned, const txn::Version& version) {
   if (planned.kind == ScriptKind::kMulti) return 0;
   if (planned.kind == ScriptKind::kLock) {
-    return LockIn(version.value.value_or("")).token;
+    return ParseLock(version.value.value_or("")).token;
   }
   std::int64_t number = kFirstDeposit;
   if (version.value && !absl::SimpleAtoi(*version.value, &number)) return 0;
@@ -147,16 +148,18 @@ std::vector<txn::Op> DecideWrites(const PlannedTxn& planned,
                       .value = std::move(value)});
     if (planned.ttl == 0) return;
     writes.back().kind = txn::Op::Kind::kPutWithExpiry;
-    writes.back().end = {.time = planned.ttl / kMillisecond, .from_now = true};
+    writes.back().expiry = {.time = planned.ttl / kMillisecond,
+                            .from_now = true};
   };
   if (planned.kind == ScriptKind::kMulti) {
     for (std::size_t i = 0; i < read.size(); ++i) {
-      if ((planned.writes >> i & 1) != 0) put(i, absl::StrCat("v", id.value()));
+      if ((planned.write_mask >> i & 1) != 0)
+        put(i, absl::StrCat("v", id.value()));
     }
     return writes;
   }
   if (planned.kind == ScriptKind::kLock) {
-    const Lock held = LockIn(read[0].value.value_or(""));
+    const Lock held = ParseLock(read[0].value.value_or(""));
     if (planned.token == 0) {
       if (held.until > planned.now) return writes;
       put(0, absl::StrCat(held.token + 1, " ", planned.now + kLease));

@@ -46,9 +46,9 @@ struct HeldLock {
 struct PlannedTxn {
   ScriptKind kind = ScriptKind::kTransfer;
   std::vector<std::string> keys{};
-  std::int64_t amount = 0;   // transfer, pair; 0: only reads
-  std::uint32_t writes = 0;  // multi: one bit for each key
-  Nanos ttl = 0;             // multi: of the values that it writes; 0: none
+  std::int64_t amount = 0;       // transfer, pair; 0: only reads
+  std::uint32_t write_mask = 0;  // multi: one bit for each key
+  Nanos ttl = 0;                 // multi: of the values that it writes; 0: none
   // Set if the transaction reads all accounts: their expected sum.
   std::optional<std::int64_t> expected_sum{};
   bool by_query = false;  // reads all accounts with one snapshot query

@@ -59,13 +59,13 @@ struct Exercise {
 };
 
 inline const Exercise& ExerciseOf(const Scenario& scenario) {
-  return scenario.own.As<Exercise>();
+  return scenario.system_data.As<Exercise>();
 }
 
-inline bool IsSet(Workload workload) {
+inline bool IsSetWorkload(Workload workload) {
   return workload == Workload::kBroadcast || workload == Workload::kGSet;
 }
-inline bool IsCounter(Workload workload) {
+inline bool IsCounterWorkload(Workload workload) {
   return workload == Workload::kGCounter || workload == Workload::kPnCounter;
 }
 inline bool HasReads(Workload workload) {
@@ -77,9 +77,9 @@ inline bool HasTransactions(Workload workload) {
 }
 
 // How long the nodes get to converge between the faults and the final requests.
-inline Nanos RecoveryOf(const Exercise& exercise) {
+inline Nanos RecoveryTimeOf(const Exercise& exercise) {
   const bool eventual =
-      IsSet(exercise.workload) || IsCounter(exercise.workload);
+      IsSetWorkload(exercise.workload) || IsCounterWorkload(exercise.workload);
   return exercise.recovery.value_or(eventual ? 10 * kSecond : 0);
 }
 

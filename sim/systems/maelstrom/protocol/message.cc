@@ -7,7 +7,7 @@
 
 namespace wringer::sim::maelstrom {
 
-bool IsDefinite(std::int64_t code) {
+bool IsDefiniteError(std::int64_t code) {
   constexpr std::int64_t kDefinite[] = {1, 10, 11, 12, 14, 20, 21, 22, 30};
   return absl::c_linear_search(kDefinite, code);
 }

@@ -29,7 +29,7 @@ inline constexpr std::int64_t kPreconditionFailed = 22;
 inline constexpr std::int64_t kTxnConflict = 30;
 
 // True if a request with this error certainly had no effect.
-bool IsDefinite(std::int64_t code);
+bool IsDefiniteError(std::int64_t code);
 
 struct Envelope {
   std::string src;

@@ -20,17 +20,17 @@ std::string ErrorMembers(std::int64_t code, Slice text) {
 
 std::string Services::HandleRequest(const Envelope& request) {
   const Json* const id = request.body.Find("msg_id");
-  return absl::StrCat("{", Members(request),
+  return absl::StrCat("{", ReplyMembers(request),
                       id == nullptr ? "" : ",\"in_reply_to\":" + JsonText(*id),
                       "}");
 }
 
-std::string Services::Members(const Envelope& request) {
+std::string Services::ReplyMembers(const Envelope& request) {
   const Json& body = request.body;
   const Slice type = TextMember(body, "type");
   if (request.dest == "lin-tso") {
     if (type != "ts") return ErrorMembers(kNotSupported, "use the type ts");
-    return absl::StrCat(R"("type":"ts_ok","ts":)", timestamps_++);
+    return absl::StrCat(R"("type":"ts_ok","ts":)", next_timestamp_++);
   }
   if (type != "read" && type != "write" && type != "cas") {
     return ErrorMembers(kNotSupported, "use the type read, write or cas");
@@ -42,9 +42,9 @@ std::string Services::Members(const Envelope& request) {
                         "key, from and to");
   }
   const std::string key = CanonicalText(Member(body, "key"));
-  if (request.dest == "lin-kv") return Linearizable(key, body);
-  if (request.dest == "seq-kv") return Sequential(key, request);
-  return LastWriteWins(key, body);
+  if (request.dest == "lin-kv") return ServeLinKv(key, body);
+  if (request.dest == "seq-kv") return ServeSeqKv(key, request);
+  return ServeLwwKv(key, body);
 }
 
 Services::Outcome Services::Apply(const Json& body, const std::string* value) {
@@ -64,17 +64,17 @@ Services::Outcome Services::Apply(const Json& body, const std::string* value) {
   return {R"("type":"cas_ok")", CanonicalText(Member(body, "to"))};
 }
 
-std::string Services::Linearizable(const std::string& key, const Json& body) {
-  const auto known = values_.find(key);
+std::string Services::ServeLinKv(const std::string& key, const Json& body) {
+  const auto known = lin_kv_values_.find(key);
   const Outcome outcome =
-      Apply(body, known == values_.end() ? nullptr : &known->second);
-  if (outcome.written) values_[key] = *outcome.written;
+      Apply(body, known == lin_kv_values_.end() ? nullptr : &known->second);
+  if (outcome.written_value) lin_kv_values_[key] = *outcome.written_value;
   return outcome.reply;
 }
 
-std::string Services::Sequential(const std::string& key,
+std::string Services::ServeSeqKv(const std::string& key,
                                  const Envelope& request) {
-  std::map<std::uint64_t, std::string>& versions = versions_[key];
+  std::map<std::uint64_t, std::string>& versions = seq_kv_versions_[key];
   const auto value_in = [&versions](std::uint64_t state) {
     const auto later = versions.upper_bound(state);
     return later == versions.begin() ? nullptr : &std::prev(later)->second;
@@ -84,19 +84,20 @@ std::string Services::Sequential(const std::string& key,
   if (seen + kStatesKept < newest_state_) seen = newest_state_ - kStatesKept;
   const std::string* const old = value_in(seen);
   Outcome outcome = Apply(request.body, old);
-  if (!outcome.written || (old != nullptr && *old == *outcome.written)) {
+  if (!outcome.written_value ||
+      (old != nullptr && *old == *outcome.written_value)) {
     return outcome.reply;
   }
   // A change of an old state would contradict what others have seen since.
   outcome = Apply(request.body, value_in(newest_state_));
-  if (outcome.written) versions[++newest_state_] = *outcome.written;
+  if (outcome.written_value) versions[++newest_state_] = *outcome.written_value;
   seen = newest_state_;
   return outcome.reply;
 }
 
-std::string Services::LastWriteWins(const std::string& key, const Json& body) {
+std::string Services::ServeLwwKv(const std::string& key, const Json& body) {
   const auto any = [this]() -> Replica& {
-    return replicas_[random_.Below(replicas_.size())];
+    return lww_replicas_[random_.Below(lww_replicas_.size())];
   };
   const Replica& teller = any();
   Replica& listener = any();
@@ -109,8 +110,8 @@ std::string Services::LastWriteWins(const std::string& key, const Json& body) {
   const auto known = replica.values.find(key);
   const Outcome outcome = Apply(
       body, known == replica.values.end() ? nullptr : &known->second.value);
-  if (outcome.written) {
-    replica.values[key] = {++replica.clock, *outcome.written};
+  if (outcome.written_value) {
+    replica.values[key] = {++replica.clock, *outcome.written_value};
   }
   return outcome.reply;
 }

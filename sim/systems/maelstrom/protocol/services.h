@@ -28,7 +28,7 @@ inline constexpr Slice kServiceNames[] = {"lin-kv", "seq-kv", "lww-kv",
 class Services {
  public:
   explicit Services(std::uint64_t seed)
-      : random_(seed, Purpose("maelstrom.services")) {}
+      : random_(seed, PurposeId("maelstrom.services")) {}
 
   // Returns the body of the reply. REQUIRES: request.dest is in kServiceNames.
   std::string HandleRequest(const Envelope& request);
@@ -37,7 +37,7 @@ class Services {
   // Keys and values are canonical JSON.
   struct Outcome {
     std::string reply;  // the members of the body, without in_reply_to
-    std::optional<std::string> written{};
+    std::optional<std::string> written_value{};
   };
   struct TimestampedValue {
     std::uint64_t time = 0;
@@ -51,19 +51,19 @@ class Services {
 
   // `value` is null if the key has none.
   static Outcome Apply(const Json& body, const std::string* value);
-  std::string Members(const Envelope& request);
-  std::string Linearizable(const std::string& key, const Json& body);
-  std::string Sequential(const std::string& key, const Envelope& request);
-  std::string LastWriteWins(const std::string& key, const Json& body);
+  std::string ReplyMembers(const Envelope& request);
+  std::string ServeLinKv(const std::string& key, const Json& body);
+  std::string ServeSeqKv(const std::string& key, const Envelope& request);
+  std::string ServeLwwKv(const std::string& key, const Json& body);
 
   RandomStream random_;
-  std::uint64_t timestamps_ = 0;
-  std::map<std::string, std::string> values_;
+  std::uint64_t next_timestamp_ = 0;
+  std::map<std::string, std::string> lin_kv_values_;
   // seq-kv: each change begins a new state.
   std::uint64_t newest_state_ = 0;
-  std::map<std::string, std::map<std::uint64_t, std::string>> versions_;
+  std::map<std::string, std::map<std::uint64_t, std::string>> seq_kv_versions_;
   std::map<std::string, std::uint64_t> state_seen_;  // by node
-  std::array<Replica, 5> replicas_;
+  std::array<Replica, 5> lww_replicas_;
 };
 
 }  // namespace wringer::sim::maelstrom

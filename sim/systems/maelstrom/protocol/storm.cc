@@ -14,7 +14,7 @@ namespace {
 // Messages per second. A node that polls a service on a LAN without any pause
 // stays below that.
 constexpr std::uint64_t kMessagesPerNode = 12'000;
-constexpr std::uint64_t kPerRequestAndLink = 20;
+constexpr std::uint64_t kMessagesPerRequestAndLink = 20;
 // Per second. Two nodes that gossip on timers would need a period of 4 ms.
 constexpr std::uint64_t kMaxBounces = 500;
 constexpr std::size_t kMaxTypeBytes = 60;
@@ -28,8 +28,8 @@ const Counts::value_type& MostFrequent(const Counts& counts) {
 }  // namespace
 
 void StormDetector::Advance(Nanos now) {
-  if (now / kSecond == second_) return;
-  second_ = now / kSecond;
+  if (now / kSecond == current_second_) return;
+  current_second_ = now / kSecond;
   messages_ = requests_ = 0;
   conversations_.clear();
 }
@@ -53,15 +53,16 @@ void StormDetector::NoteBody(Nanos now, NodeId from, NodeId to,
   }
   Bounces& bounces = conversation.bodies[Hash64(content)];
   bounces.count += std::exchange(bounces.last_sender, from) != from;
-  bouncing_ |= bounces.count > kMaxBounces + kPerRequestAndLink * max_requests_;
+  has_message_loop_ |=
+      bounces.count > kMaxBounces + kMessagesPerRequestAndLink * max_requests_;
 }
 
 bool StormDetector::NoteMessage(Nanos now) {
   Advance(now);
-  return ++messages_ > kMessagesPerNode * nodes_ + kPerRequestAndLink *
-                                                       max_requests_ * nodes_ *
-                                                       nodes_ ||
-         bouncing_;
+  return ++messages_ > kMessagesPerNode * node_count_ +
+                           kMessagesPerRequestAndLink * max_requests_ *
+                               node_count_ * node_count_ ||
+         has_message_loop_;
 }
 
 std::string DescribeTraffic(const std::vector<reports::Message>& messages,

@@ -21,7 +21,7 @@ namespace wringer::sim::maelstrom {
 // between two nodes has a much lower limit of its own.
 class StormDetector {
  public:
-  explicit StormDetector(std::uint32_t nodes) : nodes_(nodes) {}
+  explicit StormDetector(std::uint32_t nodes) : node_count_(nodes) {}
 
   void NoteRequest(Nanos now);
   // For a message between two nodes. Call it before NoteMessage.
@@ -43,13 +43,13 @@ class StormDetector {
 
   void Advance(Nanos now);
 
-  const std::uint64_t nodes_;
-  Nanos second_ = 0;
+  const std::uint64_t node_count_;
+  Nanos current_second_ = 0;
   std::uint64_t messages_ = 0;
   std::uint64_t requests_ = 0;
   std::uint64_t max_requests_ = 0;  // of any second: retries may come later
   std::map<std::pair<NodeId, NodeId>, Conversation> conversations_;
-  bool bouncing_ = false;
+  bool has_message_loop_ = false;
 };
 
 // Names the most frequent type among the last `count` messages between servers,

@@ -16,7 +16,7 @@ using enum ScriptKind;
 
 // The values that one transaction writes are id * 100 + 0, 1, 2 ...
 constexpr std::uint64_t kValuesPerTxn = 100;
-constexpr std::uint64_t kStaleEvery = 3;
+constexpr std::uint64_t kStaleCasOneIn = 3;
 constexpr std::uint64_t kFirstKeptKey = 1'000'000;
 
 // `places` are indexes into node_ids.
@@ -103,9 +103,9 @@ std::string TopologyMembers(const Scenario& scenario) {
                       absl::StrJoin(rows, ","), "}");
 }
 
-ScriptedOp RequestBuilder::Complete(ScriptKind kind, bool after_load,
-                                    Generator* generator,
-                                    RandomStream* random) {
+ScriptedOp RequestBuilder::DrawOperation(ScriptKind kind, bool after_load,
+                                         OperationGenerator* generator,
+                                         RandomStream* random) {
   const Exercise& exercise = ExerciseOf(scenario_);
   const Workload workload = exercise.workload;
   const std::uint64_t keys = scenario_.workload.keys.count;
@@ -120,12 +120,13 @@ ScriptedOp RequestBuilder::Complete(ScriptKind kind, bool after_load,
     const bool fresh = after_load && workload == Workload::kTxnRwRegister;
     op.key = random->Below(keys) + (generation + fresh) * keys;
   }
-  if (IsCounter(workload) || kind == kMulti) op.value = random->Below(9999);
+  if (IsCounterWorkload(workload) || kind == kMulti)
+    op.value = random->Below(9999);
   writes_ += kind == kMulti ? exercise.max_txn_length / 4 + 1 : kind == kPut;
   return op;
 }
 
-std::string RequestBuilder::Members(const ScriptedOp& op) const {
+std::string RequestBuilder::BodyMembers(const ScriptedOp& op) const {
   const Workload workload = ExerciseOf(scenario_).workload;
   if (workload == Workload::kKafka) return KafkaMembers(op);
   if (workload == Workload::kLinKv) return RegisterMembers(op);
@@ -156,10 +157,10 @@ std::string RequestBuilder::RegisterMembers(const ScriptedOp& op) const {
   }
   const auto last = last_values_.find(op.key);
   // A wrong value is an older one, or a higher one that nobody has written.
-  const std::string from = last == last_values_.end() ? ""
-                           : op.id % kStaleEvery != 0 ? last->second.first
-                           : op.id % 4 != 0           ? last->second.second
-                                                      : absl::StrCat(op.id);
+  const std::string from = last == last_values_.end()    ? ""
+                           : op.id % kStaleCasOneIn != 0 ? last->second.first
+                           : op.id % 4 != 0              ? last->second.second
+                                                         : absl::StrCat(op.id);
   return absl::StrCat(R"("type":"cas","key":)", op.key,
                       ",\"from\":", from.empty() ? "0" : from,
                       ",\"to\":", op.id);
@@ -178,8 +179,8 @@ std::string RequestBuilder::KafkaMembers(const ScriptedOp& op) const {
   std::vector<std::string> offsets;
   for (std::uint64_t i = op.key - std::min<std::uint64_t>(op.key, 1);
        i <= op.key; ++i) {
-    const auto known = positions_.find({op.client, absl::StrCat(i)});
-    const std::int64_t next = known == positions_.end() ? 0 : known->second;
+    const auto known = poll_offsets_.find({op.client, absl::StrCat(i)});
+    const std::int64_t next = known == poll_offsets_.end() ? 0 : known->second;
     if (op.kind == kCas && next <= 0) continue;
     offsets.push_back(
         absl::StrCat("\"", i, "\":", op.kind == kCas ? next - 1 : next));
@@ -204,7 +205,7 @@ std::string RequestBuilder::TxnMembers(const ScriptedOp& op) const {
     const bool reads =
         op.kind == kMulti ? random.Below(2) == 0 : op.kind == kGet;
     if (!reads && op.kind == kMulti && i + 1 == length &&
-        op.id % Generator::kKeptKeyInterval == 0 &&
+        op.id % OperationGenerator::kKeptKeyInterval == 0 &&
         exercise.workload == Workload::kTxnRwRegister) {
       key = kFirstKeptKey + op.id;
     }
@@ -218,9 +219,9 @@ std::string RequestBuilder::TxnMembers(const ScriptedOp& op) const {
 
 bool RequestBuilder::LagsBehind(std::uint32_t client, std::uint64_t key) const {
   const auto last = last_offsets_.find(key);
-  const auto next = positions_.find({client, absl::StrCat(key)});
+  const auto next = poll_offsets_.find({client, absl::StrCat(key)});
   return last != last_offsets_.end() &&
-         (next == positions_.end() || next->second <= last->second);
+         (next == poll_offsets_.end() || next->second <= last->second);
 }
 
 bool RequestBuilder::OnReply(const ScriptedOp& op, const Json& request,
@@ -239,7 +240,7 @@ bool RequestBuilder::OnReply(const ScriptedOp& op, const Json& request,
   }
   if (op.kind == kScan) {
     const std::string& key = Member(request, "keys").items[0].text;
-    positions_[{op.client, key}] =
+    poll_offsets_[{op.client, key}] =
         IntegerMember(Member(reply, "offsets"), key).value_or(0);
   }
   if (op.kind != kGet) return false;
@@ -248,7 +249,7 @@ bool RequestBuilder::OnReply(const ScriptedOp& op, const Json& request,
     const Json& log = Member(Member(reply, "msgs"), key);
     if (log.items.empty()) continue;
     const std::int64_t last = *IntegerOf(log.items.back().items[0]);
-    std::int64_t& next = positions_[{op.client, key}];
+    std::int64_t& next = poll_offsets_[{op.client, key}];
     if (last < next || last == std::numeric_limits<std::int64_t>::max())
       continue;
     next = last + 1;

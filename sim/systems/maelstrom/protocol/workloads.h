@@ -50,10 +50,10 @@ class RequestBuilder {
   explicit RequestBuilder(const Scenario* scenario) : scenario_(*scenario) {}
 
   // Chooses the key and value of an operation. The caller sets the rest.
-  ScriptedOp Complete(ScriptKind kind, bool after_load, Generator* generator,
-                      RandomStream* random);
+  ScriptedOp DrawOperation(ScriptKind kind, bool after_load,
+                           OperationGenerator* generator, RandomStream* random);
   // The members of the body, without msg_id.
-  std::string Members(const ScriptedOp& op) const;
+  std::string BodyMembers(const ScriptedOp& op) const;
   // Takes a well-formed reply that is no error. Returns true if it is a poll
   // that has moved on, so that another one may return more.
   bool OnReply(const ScriptedOp& op, const Json& request, const Json& reply);
@@ -61,7 +61,7 @@ class RequestBuilder {
   // has not polled yet.
   bool LagsBehind(std::uint32_t client, std::uint64_t key) const;
   // All consumers begin again at offset 0.
-  void Rewind() { positions_.clear(); }
+  void RewindConsumers() { poll_offsets_.clear(); }
 
  private:
   std::string KafkaMembers(const ScriptedOp& op) const;
@@ -72,10 +72,10 @@ class RequestBuilder {
   std::uint64_t writes_ = 0;  // an estimate for transactions
   // lin-kv: the latest known value of each key, and the one before it.
   std::map<std::uint64_t, std::pair<std::string, std::string>> last_values_;
-  std::map<std::uint64_t, std::int64_t>
-      last_offsets_;  // kafka: of sends, by key
+  // kafka: of sends, by key.
+  std::map<std::uint64_t, std::int64_t> last_offsets_;
   // kafka: the next offset to poll, by client and key.
-  std::map<std::pair<std::uint32_t, std::string>, std::int64_t> positions_;
+  std::map<std::pair<std::uint32_t, std::string>, std::int64_t> poll_offsets_;
 };
 
 }  // namespace wringer::sim::maelstrom

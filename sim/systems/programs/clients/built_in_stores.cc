@@ -30,7 +30,7 @@ std::int64_t NumberOf(Slice text) {
 class TcpStore : public Store {
  protected:
   TcpStore(const Scenario& scenario, const std::vector<NodeId>& servers)
-      : spec_(*Programs(scenario).client),
+      : spec_(*ProgramsSpecOf(scenario).client),
         timeout_(scenario.workload.timeout),
         nodes_(scenario.cluster.nodes) {
     for (const NodeId node : servers) {
@@ -158,7 +158,7 @@ class RedisStore final : public TcpStore {
     if (!queued.ok()) return NoEffect(queued.status().message());
     if (!*queued) return false;
     WR_ASSIGN_OR_RETURN(const guest::RedisReply done,
-                        redis_.Continue({"EXEC"}));
+                        redis_.CallOnSameConnection({"EXEC"}));
     if (done.items.empty()) return false;
     if (done.items[0].type == guest::RedisReply::Type::kError) {
       return UnknownEffect(done.items[0].text);
@@ -181,19 +181,21 @@ class RedisStore final : public TcpStore {
     const std::string& key = command[1];
     WR_RETURN_IF_ERROR(redis_.Call({"WATCH", key}).status());
     WR_ASSIGN_OR_RETURN(const guest::RedisReply old,
-                        redis_.Continue({"GET", key}));
+                        redis_.CallOnSameConnection({"GET", key}));
     const bool equal = old.text == expected;
-    WR_RETURN_IF_ERROR(redis_.Continue({equal ? "MULTI" : "UNWATCH"}).status());
-    if (equal) WR_RETURN_IF_ERROR(redis_.Continue(command).status());
+    WR_RETURN_IF_ERROR(
+        redis_.CallOnSameConnection({equal ? "MULTI" : "UNWATCH"}).status());
+    if (equal)
+      WR_RETURN_IF_ERROR(redis_.CallOnSameConnection(command).status());
     return equal;
   }
 
   absl::Status AwaitReplicas() {
     const std::uint32_t wanted = spec_.wait_for_replicas;
     if (wanted == 0) return absl::OkStatus();
-    const auto reply =
-        redis_.Continue({"WAIT", absl::StrCat(wanted),
-                         absl::StrCat(timeout_ / 2 / kMillisecond + 1)});
+    const auto reply = redis_.CallOnSameConnection(
+        {"WAIT", absl::StrCat(wanted),
+         absl::StrCat(timeout_ / 2 / kMillisecond + 1)});
     std::uint32_t copies = 0;
     if (reply.ok() && absl::SimpleAtoi(reply->text, &copies) &&
         copies >= wanted) {
@@ -236,8 +238,9 @@ class EtcdStore final : public TcpStore {
     return etcd_.Delete(entry);
   }
   absl::StatusOr<LogEntries> ReadLog(Slice key, std::int64_t from) override {
-    WR_ASSIGN_OR_RETURN(const guest::EtcdChanges changes, etcd_.Changes(from));
-    LogEntries entries{.start = changes.compacted};
+    WR_ASSIGN_OR_RETURN(const guest::EtcdChanges changes,
+                        etcd_.ChangesSince(from));
+    LogEntries entries{.start = changes.compact_revision};
     const std::string prefix = absl::StrCat(key, "/");
     for (const guest::EtcdEvent& event : changes.events) {
       Slice number = event.key;
@@ -331,8 +334,8 @@ class PostgresStore final : public TcpStore {
 
   // Returns the first row, or "".
   absl::StatusOr<std::string> QueryFirstRow(const std::string& sql) {
-    const auto rows =
-        in_transaction_ ? postgres_.Continue(sql) : postgres_.Query(sql);
+    const auto rows = in_transaction_ ? postgres_.QueryOnSameConnection(sql)
+                                      : postgres_.Query(sql);
     if (rows.ok()) return rows->empty() ? "" : rows->front();
     in_transaction_ = false;
     const bool conflict = HadNoEffect(rows.status()) &&
@@ -350,7 +353,7 @@ class PostgresStore final : public TcpStore {
 std::unique_ptr<Store> NewBuiltInStore(const Scenario& scenario,
                                        const std::vector<NodeId>& servers,
                                        guest::NetworkStack* stack) {
-  const std::string& protocol = Programs(scenario).client->protocol;
+  const std::string& protocol = ProgramsSpecOf(scenario).client->protocol;
   if (protocol == "redis")
     return std::make_unique<RedisStore>(scenario, servers, stack);
   if (protocol == "etcd")

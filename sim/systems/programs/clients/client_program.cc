@@ -16,7 +16,7 @@ namespace {
 constexpr Nanos kRestartPause = 100 * kMillisecond;
 
 // "" if the member is missing, or is no string.
-std::string TextIn(const reports::Json& object, Slice name) {
+std::string StringMemberOf(const reports::Json& object, Slice name) {
   const reports::Json* const member = object.Find(name);
   return member != nullptr && member->type == reports::Json::Type::kString
              ? member->text
@@ -50,14 +50,14 @@ ClientProgram::ClientProgram(const Scenario* scenario, std::string command,
 
 void ClientProgram::Launch() {
   protocol_error_.Update(guests_.Start(runtime_.id()));
-  if (!guests_.Up(runtime_.id())) return;
-  const auto started = guests_.Run(runtime_.id(), command_);
+  if (!guests_.IsUp(runtime_.id())) return;
+  const auto started = guests_.RunCommand(runtime_.id(), command_);
   protocol_error_.Update(started.status());
-  running_ = started.value_or(guest::CommandId{});
+  running_command_ = started.value_or(guest::CommandId{});
 }
 
 bool ClientProgram::IsCurrent(const guest::Command& command) const {
-  return guests_.Up(command.node) && running_ == command.id;
+  return guests_.IsUp(command.node) && running_command_ == command.id;
 }
 
 bool ClientProgram::TakeResponse(const guest::OutputLine& line) {
@@ -89,12 +89,13 @@ absl::Status ClientProgram::ReportProtocolError(Slice what) {
 
 // Processes cannot be started on a fiber.
 void ClientProgram::Restart() {
-  deferred_.Call(0, [this, runtime = &runtime_, life = runtime_.incarnation()] {
-    // If the node was powered off meanwhile, this object may be gone.
-    if (!runtime->alive() || runtime->incarnation() != life) return;
-    if (guests_.Up(runtime->id())) guests_.Kill(runtime->id());
-    Launch();
-  });
+  deferred_.Schedule(
+      0, [this, runtime = &runtime_, life = runtime_.incarnation()] {
+        // If the node was powered off meanwhile, this object may be gone.
+        if (!runtime->alive() || runtime->incarnation() != life) return;
+        if (guests_.IsUp(runtime->id())) guests_.Kill(runtime->id());
+        Launch();
+      });
   restart_reason_.clear();
   runtime_.Sleep(kRestartPause);
 }
@@ -104,12 +105,12 @@ absl::StatusOr<std::string> ClientProgram::Exchange(
   if (!restart_reason_.empty() && in_transaction_)
     return NoEffect(restart_reason_);
   if (!restart_reason_.empty()) Restart();
-  if (!guests_.Up(runtime_.id())) return NoEffect("the client is down");
+  if (!guests_.IsUp(runtime_.id())) return NoEffect("the client is down");
   const Nanos deadline = runtime_.Monotonic() + scenario_.workload.timeout;
   waiter_ = runtime_.self();
   guest::Alarm alarm(&runtime_, [this] { runtime_.Unpark(*waiter_); });
   alarm.Set(deadline);
-  guests_.WriteLine(running_, request);
+  guests_.WriteLine(running_command_, request);
   while (!response_ && restart_reason_.empty() &&
          runtime_.Monotonic() < deadline) {
     runtime_.Park();
@@ -137,22 +138,22 @@ absl::StatusOr<reports::Json> ClientProgram::SendRequest(Fields request) {
   const bool was_in_transaction = std::exchange(in_transaction_, false);
   if (!text.ok()) return text.status();
   absl::StatusOr<reports::Json> answer = reports::ParseJson(*text);
-  const std::string type = answer.ok() ? TextIn(*answer, "type") : "";
+  const std::string type = answer.ok() ? StringMemberOf(*answer, "type") : "";
   if (type == "fatal") {
-    protocol_error_.Update(absl::InvalidArgumentError(
-        absl::StrCat("the client ", NodeName(runtime_.id()), " cannot execute ",
-                     line, guest::kAdvicePrefix,
-                     reports::PrintableText(TextIn(*answer, "error")))));
+    protocol_error_.Update(absl::InvalidArgumentError(absl::StrCat(
+        "the client ", NodeName(runtime_.id()), " cannot execute ", line,
+        guest::kAdvicePrefix,
+        reports::PrintableText(StringMemberOf(*answer, "error")))));
     return UnknownEffect("an error in the client");
   }
   if (type != "ok" && type != "fail" && type != "unknown") {
     return ReportProtocolError(
         absl::StrCat("responded to ", line, " with ", *text));
   }
-  const NodeId node = ParseNodeName(TextIn(*answer, "node"));
+  const NodeId node = ParseNodeName(StringMemberOf(*answer, "node"));
   if (IsReplica(node) && node.value() <= scenario_.cluster.nodes)
     server_ = node;
-  const std::string error = TextIn(*answer, "error");
+  const std::string error = StringMemberOf(*answer, "error");
   if (type == "fail") return NoEffect(error.empty() ? "failed" : error);
   if (type == "unknown") return UnknownEffect(error);
   in_transaction_ = was_in_transaction;
@@ -165,7 +166,7 @@ absl::StatusOr<std::string> ClientProgram::RequestValue(Fields request) {
   const reports::Json* const value = answer.Find("value");
   if (value == nullptr ||
       (value->type != Type::kString && value->type != Type::kNull)) {
-    return WrongValue(request, "a string or null");
+    return ReportWrongValue(request, "a string or null");
   }
   return value->text;
 }
@@ -174,11 +175,11 @@ absl::StatusOr<std::int64_t> ClientProgram::RequestInteger(Fields request) {
   WR_ASSIGN_OR_RETURN(const reports::Json answer, SendRequest(request));
   const std::optional<std::int64_t> value =
       reports::IntegerMember(answer, "value");
-  if (!value) return WrongValue(request, "an integer");
+  if (!value) return ReportWrongValue(request, "an integer");
   return *value;
 }
 
-absl::Status ClientProgram::WrongValue(Fields request, Slice form) {
+absl::Status ClientProgram::ReportWrongValue(Fields request, Slice form) {
   return ReportProtocolError(
       absl::StrCat("responded to \"", std::get<Slice>(request.begin()->second),
                    "\" without a \"value\" that is ", form));
@@ -240,7 +241,7 @@ absl::StatusOr<std::vector<std::int64_t>> ClientProgram::ReadSet(Slice key) {
   const Fields request = {{"op", "set-read"}, {"key", key}};
   WR_ASSIGN_OR_RETURN(const reports::Json answer, SendRequest(request));
   const auto elements = IntegersIn(reports::Member(answer, "value"));
-  if (!elements) return WrongValue(request, "a list of integers");
+  if (!elements) return ReportWrongValue(request, "a list of integers");
   return *elements;
 }
 
@@ -265,12 +266,12 @@ absl::StatusOr<LogEntries> ClientProgram::ReadLog(Slice key,
   WR_ASSIGN_OR_RETURN(const reports::Json answer, SendRequest(request));
   const reports::Json& list = reports::Member(answer, "value");
   if (list.type != reports::Json::Type::kArray)
-    return WrongValue(request, kForm);
+    return ReportWrongValue(request, kForm);
   LogEntries entries{.start =
                          reports::IntegerMember(answer, "start").value_or(0)};
   for (const reports::Json& item : list.items) {
     const auto pair = IntegersIn(item);
-    if (!pair || pair->size() != 2) return WrongValue(request, kForm);
+    if (!pair || pair->size() != 2) return ReportWrongValue(request, kForm);
     entries.records.push_back({pair->front(), pair->back()});
   }
   return entries;
@@ -287,7 +288,7 @@ absl::StatusOr<std::optional<std::int64_t>> ClientProgram::Dequeue(Slice key) {
   const reports::Json* const value = answer.Find("value");
   if (value == nullptr || (value->type != reports::Json::Type::kNull &&
                            !reports::IntegerOf(*value))) {
-    return WrongValue(request, "an integer or null");
+    return ReportWrongValue(request, "an integer or null");
   }
   return reports::IntegerOf(*value);
 }
@@ -297,7 +298,7 @@ absl::StatusOr<bool> ClientProgram::Acquire(Slice key, std::int64_t owner) {
   WR_ASSIGN_OR_RETURN(const reports::Json answer, SendRequest(request));
   const reports::Json& granted = reports::Member(answer, "value");
   if (granted.type != reports::Json::Type::kBool) {
-    return WrongValue(request, "true or false");
+    return ReportWrongValue(request, "true or false");
   }
   return granted.boolean;
 }

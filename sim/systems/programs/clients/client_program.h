@@ -66,7 +66,7 @@ class ClientProgram final : public Store {
   absl::StatusOr<reports::Json> SendRequest(Fields request);
   absl::StatusOr<std::string> RequestValue(Fields request);
   absl::StatusOr<std::int64_t> RequestInteger(Fields request);
-  absl::Status WrongValue(Fields request, Slice form);
+  absl::Status ReportWrongValue(Fields request, Slice form);
   absl::StatusOr<std::string> Exchange(const std::string& request);
   void Launch();
   void Restart();
@@ -79,7 +79,7 @@ class ClientProgram final : public Store {
   guest::Guests& guests_;
   DeferredCalls& deferred_;
   absl::Status& protocol_error_;
-  guest::CommandId running_{};
+  guest::CommandId running_command_{};
   std::optional<env::FiberId> waiter_;
   std::optional<std::string> response_;
   std::string restart_reason_;  // why the program must be restarted

@@ -96,7 +96,7 @@ Words WordsIn(const Json& list) {
 }
 
 // Replaces what a file name or a host name cannot have.
-std::string PlainName(Slice text) {
+std::string SanitizeName(Slice text) {
   std::string name(text);
   for (char& c : name) {
     if (!absl::ascii_isalnum(static_cast<unsigned char>(c)) && c != '.' &&
@@ -229,7 +229,7 @@ class ComposeConverter {
       if (condition.empty() || condition == "service_started") {
         awaited.insert(known->second.begin(), known->second.end());
       } else {
-        awaited.insert(PlainName(other));
+        awaited.insert(SanitizeName(other));
       }
     }
     return awaited_[name] = awaited;
@@ -249,7 +249,7 @@ class ComposeConverter {
     std::string image(TextMember(service, "image"));
     if (image.empty())
       image = absl::StrCat(ProjectName(), "-", name);  // as `build` tags it
-    std::string path = absl::StrCat("images/", PlainName(image), ".tar");
+    std::string path = absl::StrCat("images/", SanitizeName(image), ".tar");
     while (result_.images.try_emplace(path, image).first->second != image) {
       path.insert(path.size() - 4, "_");
     }
@@ -300,24 +300,24 @@ class ComposeConverter {
   void AddNames(const std::string& name, const Json& service,
                 std::int64_t replicas) {
     Words nodes;
-    const std::string plain = PlainName(name);
+    const std::string plain = SanitizeName(name);
     for (std::int64_t i = 1; i <= replicas; ++i) {
       const bool numbered =
           plain.size() > 1 && plain[0] == 'n' &&
           plain.find_first_not_of("0123456789", 1) == std::string::npos;
       const bool as_it_is =
-          replicas == 1 && !numbered && WhyNoHostName(plain).empty();
+          replicas == 1 && !numbered && WhyInvalidHostName(plain).empty();
       nodes.push_back(as_it_is ? plain : absl::StrCat(plain, "-", i));
     }
     StringSet aliases = {plain};
     for (const Slice key : {"hostname", "container_name"}) {
-      aliases.insert(PlainName(TextMember(service, key)));
+      aliases.insert(SanitizeName(TextMember(service, key)));
     }
     const Json& networks = Member(service, "networks");
     networks_.insert(networks.names.begin(), networks.names.end());
     for (const Json& network : networks.items) {
       for (const std::string& alias : WordsIn(Member(network, "aliases"))) {
-        aliases.insert(PlainName(alias));
+        aliases.insert(SanitizeName(alias));
       }
       for (const std::string& key : network.names) {
         if (key != "aliases")
@@ -327,7 +327,7 @@ class ComposeConverter {
     for (const Json& other : services_.items) {
       for (const std::string& link : WordsIn(Member(other, "links"))) {
         const std::pair<Slice, Slice> parts = absl::StrSplit(link, ':');
-        if (parts.first == name) aliases.insert(PlainName(parts.second));
+        if (parts.first == name) aliases.insert(SanitizeName(parts.second));
       }
     }
     aliases.erase("");
@@ -361,7 +361,7 @@ class ComposeConverter {
     const auto is_copied = [&](const std::string& outside) {
       return outside.size() >= kMinSecretLength &&
              absl::StrContains(value, outside) &&
-             !absl::StrContains(source_.original, outside);
+             !absl::StrContains(source_.original_text, outside);
     };
     if (absl::c_none_of(source_.environment, is_copied)) return;
     const std::string line =
@@ -422,7 +422,8 @@ class ComposeConverter {
             !Member(volume, "read_only").boolean &&
             CanBeMountPoint(TextMember(volume, "target")) &&
             !ContainsProject(source) &&
-            source_.kind_of(Unescaped(source)) != HostPathKind::kSpecial) {
+            source_.host_path_kind(Unescaped(source)) !=
+                HostPathKind::kSpecial) {
           written_.emplace(source);
         }
       }
@@ -441,7 +442,7 @@ class ComposeConverter {
   // What any service can write must be on a disk. The rest stays on the host.
   void AddBind(Slice where, const Bind& bind, Storage* storage) {
     const std::string path = SourcePath(bind.source);
-    const HostPathKind kind = source_.kind_of(Unescaped(bind.source));
+    const HostPathKind kind = source_.host_path_kind(Unescaped(bind.source));
     if (kind == HostPathKind::kSpecial) {
       return Unsupported(
           where, absl::StrCat("skipped, because ", path,
@@ -503,7 +504,7 @@ class ComposeConverter {
     } else if (type == "tmpfs") {
       storage->tmpfs.push_back(target);
     } else if (type == "volume") {
-      storage->volumes.push_back(absl::StrCat(PlainName(source),
+      storage->volumes.push_back(absl::StrCat(SanitizeName(source),
                                               source.empty() ? "" : ":", target,
                                               read_only ? ":ro" : ""));
       storage->targets.insert(target);

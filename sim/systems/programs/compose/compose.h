@@ -24,7 +24,7 @@ struct ComposeSource {
   Slice json{};
   // The file as the user wrote it. A value that is there does not come from the
   // environment.
-  Slice original{};
+  Slice original_text{};
   std::string directory{};  // in which the scenario will run
   // Including those of inactive profiles, which the JSON lacks.
   std::vector<std::string> all_services{};
@@ -32,7 +32,7 @@ struct ComposeSource {
   // The values of the environment variables with which Compose has run.
   std::vector<std::string> environment{};
   // Inspects the source of a bind mount.
-  std::function<HostPathKind(const std::string&)> kind_of =
+  std::function<HostPathKind(const std::string&)> host_path_kind =
       [](const std::string&) { return HostPathKind::kOrdinary; };
 };
 

@@ -40,12 +40,12 @@ const LoggedExchange* FindLoggedExchange(Slice op) {
   return found == std::end(kLoggedExchanges) ? nullptr : found;
 }
 
-absl::Status NeedsMember(Slice op, Slice member, Slice form) {
+absl::Status MissingMemberError(Slice op, Slice member, Slice form) {
   return absl::InvalidArgumentError(
       absl::StrCat("\"", op, "\" requires \"", member, "\": ", form));
 }
 
-absl::Status RepeatedValue(const Json& value) {
+absl::Status RepeatedValueError(const Json& value) {
   return absl::InvalidArgumentError(absl::StrCat(
       "the value ", reports::JsonText(value),
       " was written before. The checkers need unique values, so log a request "
@@ -60,20 +60,20 @@ absl::StatusOr<std::string> ResponseMembers(Slice op, const Json* value) {
   const bool integer = value != nullptr && reports::IntegerOf(*value);
   if (op == "acquire") {
     if (!is(Json::Type::kBool))
-      return NeedsMember(op, "value", "true or false");
+      return MissingMemberError(op, "value", "true or false");
     return absl::StrCat(R"(,"granted":)", reports::JsonText(*value));
   }
   if (op == "dequeue") {
     if (!integer && !is(Json::Type::kNull))
-      return NeedsMember(op, "value", "an integer or null");
+      return MissingMemberError(op, "value", "an integer or null");
   } else if (op == "counter-read") {
-    if (!integer) return NeedsMember(op, "value", "an integer");
+    if (!integer) return MissingMemberError(op, "value", "an integer");
   } else if (op == "set-read") {
     if (!is(Json::Type::kArray) ||
         !std::ranges::all_of(value->items, [](const Json& item) {
           return reports::IntegerOf(item).has_value();
         })) {
-      return NeedsMember(op, "value", "a list of integers");
+      return MissingMemberError(op, "value", "a list of integers");
     }
   } else {
     return "";
@@ -109,7 +109,7 @@ absl::Status OperationLog::Add(std::uint64_t source, Slice text,
     return absl::InvalidArgumentError(
         "this \"process\" has no operation in flight");
   }
-  const Pending call = *std::exchange(client.pending, std::nullopt);
+  const PendingCall call = *std::exchange(client.pending, std::nullopt);
   if (type == "ok") return Succeed(call, line);
   const Slice error = reports::TextMember(line, "error");
   Fail(call, type == "fail" ? NoEffect(error.empty() ? "failed" : error)
@@ -124,11 +124,11 @@ absl::Status OperationLog::Invoke(Client* client, const Json& line,
         "this \"process\" already has an operation in flight. Give each thread "
         "its own, and log \"unknown\" after a timeout");
   }
-  Pending call{std::string(reports::TextMember(line, "op")),
-               std::string(reports::TextMember(line, "key"))};
+  PendingCall call{std::string(reports::TextMember(line, "op")),
+                   std::string(reports::TextMember(line, "key"))};
   const Json::Type key_type = reports::Member(line, "key").type;
   if (key_type != Json::Type::kString && key_type != Json::Type::kNull) {
-    return NeedsMember(call.op, "key", "a string");
+    return MissingMemberError(call.op, "key", "a string");
   }
   WR_ASSIGN_OR_RETURN(
       call.index,
@@ -143,8 +143,8 @@ std::string OperationLog::RecordedValue(const std::string& key,
                                         const Json& value) const {
   if (value.type == Json::Type::kNull) return "";
   const std::string text = reports::CanonicalText(value);
-  const auto found = written_.find({key, text});
-  return found == written_.end() ? text : found->second;
+  const auto found = recorded_values_.find({key, text});
+  return found == recorded_values_.end() ? text : found->second;
 }
 
 absl::StatusOr<std::size_t> OperationLog::InvokeOnRegister(
@@ -156,22 +156,23 @@ absl::StatusOr<std::size_t> OperationLog::InvokeOnRegister(
     return absl::InvalidArgumentError(absl::StrCat(
         "unknown \"op\": \"", op, "\". Use ", absl::StrJoin(known, ", ")));
   }
-  if (key.empty()) return NeedsMember(op, "key", "a string");
-  if (op == "get") return calls_.Begin(client, OpKind::kGet, key);
+  if (key.empty()) return MissingMemberError(op, "key", "a string");
+  if (op == "get") return call_recorder_.Begin(client, OpKind::kGet, key);
   const Json& value = reports::Member(line, "value");
   if (value.type == Json::Type::kNull) {
-    return NeedsMember(op, "value", "anything but null");
+    return MissingMemberError(op, "value", "anything but null");
   }
   if (op == "cas" && line.Find("expected") == nullptr) {
-    return NeedsMember(op, "expected", "a value, or null");
+    return MissingMemberError(op, "expected", "a value, or null");
   }
   std::pair name(key, reports::CanonicalText(value));
-  if (written_.contains(name)) return RepeatedValue(value);
+  if (recorded_values_.contains(name)) return RepeatedValueError(value);
   const reports::OpIndex index =
-      op == "put" ? calls_.Begin(client, OpKind::kPut, key)
-                  : calls_.Begin(client, OpKind::kCas, key,
+      op == "put"
+          ? call_recorder_.Begin(client, OpKind::kPut, key)
+          : call_recorder_.Begin(client, OpKind::kCas, key,
                                  RecordedValue(key, *line.Find("expected")));
-  written_[std::move(name)] = calls_.ValueOf(index);
+  recorded_values_[std::move(name)] = call_recorder_.ValueOf(index);
   return index;
 }
 
@@ -184,62 +185,66 @@ absl::StatusOr<std::size_t> OperationLog::InvokeExchange(NodeId client,
   std::string request = absl::StrCat(R"({"type":")", form.request, "\"");
   if (form.type == DataType::kLock) {
     const auto owner = reports::IntegerMember(line, "owner");
-    if (!owner) return NeedsMember(op, "owner", "an integer");
-    if (key.empty()) return NeedsMember(op, "key", "a string");
+    if (!owner) return MissingMemberError(op, "owner", "an integer");
+    if (key.empty()) return MissingMemberError(op, "key", "a string");
     absl::StrAppend(&request, R"(,"key":)",
                     reports::JsonText(*line.Find("key")), R"(,"owner":)",
                     *owner);
-  } else if (keys_.try_emplace(form.type, key).first->second != key) {
+  } else if (key_by_data_type_.try_emplace(form.type, key).first->second !=
+             key) {
     return absl::InvalidArgumentError(absl::StrCat(
         "a run can check only one ", reports::DataTypeName(form.type),
         ", but this line has a different \"key\""));
   }
   if (!form.argument.empty()) {
     const auto value = reports::IntegerMember(line, "value");
-    if (!value) return NeedsMember(op, "value", "an integer");
+    if (!value) return MissingMemberError(op, "value", "an integer");
     if (form.type != DataType::kCounter &&
         !elements_.emplace(form.type, *value).second) {
-      return RepeatedValue(*line.Find("value"));
+      return RepeatedValueError(*line.Find("value"));
     }
     absl::StrAppend(&request, ",\"", form.argument, "\":", *value);
   }
-  return calls_.BeginExchange(client, {.type = form.type,
-                                       .kind = form.kind,
-                                       .phase = phase,
-                                       .request = request + "}"});
+  return call_recorder_.BeginExchange(client, {.type = form.type,
+                                               .kind = form.kind,
+                                               .phase = phase,
+                                               .request = request + "}"});
 }
 
-absl::Status OperationLog::Succeed(const Pending& call, const Json& line) {
+absl::Status OperationLog::Succeed(const PendingCall& call, const Json& line) {
   const Json* const value = line.Find("value");
   if (const LoggedExchange* const form = FindLoggedExchange(call.op)) {
     WR_ASSIGN_OR_RETURN(const std::string members,
                         ResponseMembers(call.op, value));
-    calls_.EndExchange(
+    call_recorder_.EndExchange(
         call.index, kNoNode,
         absl::StrCat(R"({"type":")", form->request, "_ok\"", members, "}"));
   } else if (call.op == "cas" && value != nullptr &&
              value->type == Json::Type::kBool && !value->boolean) {
     Fail(call, NoEffect(kConflictError));
   } else if (call.op != "get") {
-    calls_.Written(reports::OpIndex(call.index), kNoNode);
-    wrote_ = true;
+    call_recorder_.EndWrite(reports::OpIndex(call.index), kNoNode);
+    has_register_write_ = true;
   } else if (value != nullptr) {
-    read_after_write_ = wrote_;
-    calls_.Read(reports::OpIndex(call.index), kNoNode,
-                RecordedValue(call.key, *value));
+    read_after_write_ = has_register_write_;
+    call_recorder_.EndRead(reports::OpIndex(call.index), kNoNode,
+                           RecordedValue(call.key, *value));
   } else {
-    return NeedsMember(call.op, "value", "the value that was read, or null");
+    return MissingMemberError(call.op, "value",
+                              "the value that was read, or null");
   }
   return absl::OkStatus();
 }
 
-void OperationLog::Fail(const Pending& call, const absl::Status& error) {
+void OperationLog::Fail(const PendingCall& call, const absl::Status& error) {
   if (FindLoggedExchange(call.op) != nullptr) {
-    calls_.EndExchange(call.index, kNoNode, error);
+    call_recorder_.EndExchange(call.index, kNoNode, error);
   } else if (HadNoEffect(error)) {
-    calls_.Failed(reports::OpIndex(call.index), kNoNode, error.message());
+    call_recorder_.EndAsFailed(reports::OpIndex(call.index), kNoNode,
+                               error.message());
   } else {
-    calls_.Abandoned(reports::OpIndex(call.index), error.message());
+    call_recorder_.EndAsAbandoned(reports::OpIndex(call.index),
+                                  error.message());
   }
 }
 

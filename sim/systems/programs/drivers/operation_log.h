@@ -27,7 +27,7 @@ std::optional<Slice> FindLoggedOperation(Slice line);
 class OperationLog {
  public:
   // `calls` must outlive this object, and have no other clients.
-  explicit OperationLog(CallRecorder* calls) : calls_(*calls) {}
+  explicit OperationLog(CallRecorder* calls) : call_recorder_(*calls) {}
 
   // Records an invocation or a completion. Equal values of "process" are the
   // same client only if they have the same `source`. Fails if `text` breaks the
@@ -35,17 +35,19 @@ class OperationLog {
   absl::Status Add(std::uint64_t source, Slice text, reports::Phase phase);
 
   // True if registers were written, but none was read afterwards.
-  bool HasUnreadWrites() const { return wrote_ && !read_after_write_; }
+  bool HasUnreadWrites() const {
+    return has_register_write_ && !read_after_write_;
+  }
 
  private:
-  struct Pending {
+  struct PendingCall {
     std::string op;
     std::string key;
     std::size_t index = 0;  // of an operation or of an exchange
   };
   struct Client {
     NodeId id{};
-    std::optional<Pending> pending{};
+    std::optional<PendingCall> pending{};
   };
 
   absl::Status Invoke(Client* client, const reports::Json& line,
@@ -57,18 +59,19 @@ class OperationLog {
                                              const std::string& key,
                                              const reports::Json& line,
                                              reports::Phase phase);
-  absl::Status Succeed(const Pending& call, const reports::Json& line);
-  void Fail(const Pending& call, const absl::Status& error);
+  absl::Status Succeed(const PendingCall& call, const reports::Json& line);
+  void Fail(const PendingCall& call, const absl::Status& error);
   // The name that CallRecorder has for a value of a register.
   std::string RecordedValue(const std::string& key,
                             const reports::Json& value) const;
 
-  CallRecorder& calls_;
+  CallRecorder& call_recorder_;
   std::map<std::pair<std::uint64_t, std::string>, Client> clients_;
-  std::map<std::pair<std::string, std::string>, std::string> written_;
+  std::map<std::pair<std::string, std::string>, std::string> recorded_values_;
   std::set<std::pair<reports::DataType, std::int64_t>> elements_;
-  std::map<reports::DataType, std::string> keys_;  // of the only set, and so on
-  bool wrote_ = false;
+  // Of the only set, and so on.
+  std::map<reports::DataType, std::string> key_by_data_type_;
+  bool has_register_write_ = false;
   bool read_after_write_ = false;
 };
 

@@ -21,7 +21,7 @@ bool IsServer(const Scenario& scenario, Slice name) {
 }
 
 void CheckRoles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   for (std::size_t i = 0; i < guests.size(); ++i) {
     const GuestSpec& group = guests[i];
     const std::string path = absl::StrCat("guests.", i);
@@ -44,7 +44,7 @@ void CheckRoles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 }
 
 void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   if (absl::c_all_of(guests, [](const GuestSpec& one) {
         return one.run.empty() && one.image.empty();
       })) {
@@ -56,7 +56,7 @@ void CheckGuests(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   for (std::size_t i = 0; i < guests.size(); ++i) {
     const std::string path = absl::StrCat("guests.", i, ".nodes");
     for (const std::string& name : guests[i].nodes) {
-      if (const Slice why = WhyNoHostName(name); !why.empty()) {
+      if (const Slice why = WhyInvalidHostName(name); !why.empty()) {
         diagnostics->Error(
             path, absl::StrCat("the node name \"", name, "\" ", why),
             "choose another name; `aliases` can keep this one for lookups");
@@ -85,7 +85,7 @@ void CheckStartDate(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 
 void CheckStopSignals(const Scenario& scenario,
                       DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   for (std::size_t i = 0; i < guests.size(); ++i) {
     const std::string& name = guests[i].stop_signal;
     if (name.empty() || ParseSignal(name)) continue;
@@ -97,7 +97,7 @@ void CheckStopSignals(const Scenario& scenario,
 
 void CheckHealthChecks(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   for (std::size_t i = 0; i < guests.size(); ++i) {
     const ReadySpec& ready = guests[i].ready;
     // An image may supply the command, which HealthSpecOf checks.
@@ -113,7 +113,7 @@ void CheckHealthChecks(const Scenario& scenario,
 
 void CheckDependencies(const Scenario& scenario,
                        DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   std::set<NodeId> started;
   const auto can_start = [&](const GuestSpec& group) {
     return absl::c_all_of(group.depends_on, [&](const std::string& name) {
@@ -147,7 +147,7 @@ void CheckDependencies(const Scenario& scenario,
 }
 
 void CheckImages(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   for (std::size_t i = 0; i < guests.size(); ++i) {
     const GuestSpec& group = guests[i];
     const std::string path = absl::StrCat("guests.", i, ".");
@@ -186,7 +186,7 @@ void CheckImages(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
           "write /TARGET, NAME:/TARGET or ./PATH:/TARGET, and optionally :ro");
     }
   }
-  const auto& bundle = Programs(scenario).bundle;
+  const auto& bundle = ProgramsSpecOf(scenario).bundle;
   if (bundle && bundle->directory.empty()) {
     diagnostics->Error("bundle", "this capsule needs the files of its bundle",
                        "replay the bundle itself");
@@ -195,7 +195,7 @@ void CheckImages(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 
 void CheckSparedKinds(const Scenario& scenario,
                       DiagnosticsByPath* diagnostics) {
-  const std::vector<GuestSpec>& guests = Programs(scenario).guests;
+  const std::vector<GuestSpec>& guests = ProgramsSpecOf(scenario).guests;
   for (std::size_t i = 0; i < guests.size(); ++i) {
     for (const std::string& name : guests[i].spare_from) {
       if (name == "*" || FindName<FaultKind>(name)) continue;
@@ -209,7 +209,7 @@ void CheckSparedKinds(const Scenario& scenario,
 
 void CheckOptions(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   StringSet names = {"node", "number", "ip", "servers", "variant", "here"};
-  const std::vector<OptionSpec>& options = Programs(scenario).options;
+  const std::vector<OptionSpec>& options = ProgramsSpecOf(scenario).options;
   for (std::size_t i = 0; i < options.size(); ++i) {
     const OptionSpec& option = options[i];
     const std::string path = absl::StrCat("options.", i);
@@ -228,7 +228,7 @@ void CheckOptions(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 
 void CheckFiles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   StringSet names = {".", ".."};
-  const std::vector<FileSpec>& files = Programs(scenario).files;
+  const std::vector<FileSpec>& files = ProgramsSpecOf(scenario).files;
   for (std::size_t i = 0; i < files.size(); ++i) {
     const std::string& name = files[i].name;
     if (IsIdentifier(name) && names.insert(name).second) continue;
@@ -241,7 +241,7 @@ void CheckFiles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 }
 
 void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  const std::vector<CommandSpec>& commands = Programs(scenario).commands;
+  const std::vector<CommandSpec>& commands = ProgramsSpecOf(scenario).commands;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     const CommandSpec& command = commands[i];
     const std::string path = absl::StrCat("commands.", i);
@@ -276,7 +276,7 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                          "copies = 0 requires at = \"random\"",
                          "remove `copies`, or the whole command");
     }
-    if (random && absl::StrContains(WithOptions(scenario, command.run),
+    if (random && absl::StrContains(ExpandOptions(scenario, command.run),
                                     kReportsPlaceholder)) {
       diagnostics->Error(path + ".run",
                          "a command with at = \"random\" is allowed to fail, "
@@ -291,8 +291,8 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 }
 
 void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
-  if (!Programs(scenario).client) return;
-  const GuestClientSpec& client = *Programs(scenario).client;
+  if (!ProgramsSpecOf(scenario).client) return;
+  const GuestClientSpec& client = *ProgramsSpecOf(scenario).client;
   const GuestClientSpec unset;
   const bool redis = client.protocol == "redis";
   const bool sql = client.protocol == "postgres";
@@ -330,7 +330,7 @@ void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
                        absl::StrCat("unknown node \"", name, "\""),
                        "use nodes from [[guests]]");
   }
-  for (const GuestSpec& group : Programs(scenario).guests) {
+  for (const GuestSpec& group : ProgramsSpecOf(scenario).guests) {
     for (const std::string& name : group.nodes) {
       if (RoleOf(group) == NodeRole::kServer ||
           !absl::c_linear_search(client.nodes, name)) {
@@ -347,7 +347,7 @@ void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 
 void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   const WorkloadSpec& workload = scenario.workload;
-  const auto& client = Programs(scenario).client;
+  const auto& client = ProgramsSpecOf(scenario).client;
   if (client.has_value() != (workload.clients > 0)) {
     diagnostics->Error("workload.clients",
                        client ? "[client] requires at least one client"
@@ -397,8 +397,8 @@ void CheckLoad(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
 
 void WarnOfDrivers(const Scenario& scenario, const FaultSpec& fault, Slice path,
                    DiagnosticsByPath* diagnostics) {
-  if (InfoOf(fault.kind).breaks == FaultClass::kPartition) return;
-  for (const GuestSpec& group : Programs(scenario).guests) {
+  if (InfoOf(fault.kind).fault_class == FaultClass::kPartition) return;
+  for (const GuestSpec& group : ProgramsSpecOf(scenario).guests) {
     if (RoleOf(group) == NodeRole::kServer) continue;
     for (const std::string& name : group.nodes) {
       const Target node = Target::Node(NodeNamed(scenario, name));
@@ -414,7 +414,7 @@ void WarnOfDrivers(const Scenario& scenario, const FaultSpec& fault, Slice path,
 void CheckRecreatedNodes(const Scenario& scenario, const FaultSpec& fault,
                          Slice path, DiagnosticsByPath* diagnostics) {
   if (fault.kind != FaultKind::kRecreate) return;
-  for (const GuestSpec& group : Programs(scenario).guests) {
+  for (const GuestSpec& group : ProgramsSpecOf(scenario).guests) {
     if (!group.image.empty()) continue;
     for (const std::string& name : group.nodes) {
       const Target node = Target::Node(NodeNamed(scenario, name));
@@ -488,7 +488,7 @@ void CheckFaultsOfGuests(const Scenario& scenario,
 
 }  // namespace
 
-Slice WhyNoHostName(Slice name) {
+Slice WhyInvalidHostName(Slice name) {
   constexpr std::size_t kMaxLength = 63;
   const bool numbered =
       name.size() > 1 && name.find_first_not_of("0123456789", 1) == Slice::npos;

@@ -12,7 +12,7 @@ std::vector<CrossCheck> ProgramsChecks();
 
 // Returns "" if a node may have this name; otherwise a phrase such as "is
 // reserved".
-Slice WhyNoHostName(Slice name);
+Slice WhyInvalidHostName(Slice name);
 
 }  // namespace wringer::sim
 

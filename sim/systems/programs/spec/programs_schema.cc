@@ -72,7 +72,7 @@ const Table& OptionTable() {
            "the first",
            "[\"10000\", \"10\"]")
            .Required(),
-       Value<Maybe<TextCodec>, &S::value>(
+       Value<OptionalCodec<TextCodec>, &S::value>(
            "value",
            "use this value instead of choosing one; a capsule records the "
            "swarm's choice here",
@@ -91,7 +91,7 @@ const Table& ReadyTable() {
            .Between(0, 65535),
        Value<TextCodec, &S::says>("log", "text that the node must print",
                                   "\"ready to accept\""),
-       Value<Maybe<FlagCodec>, &S::healthcheck>(
+       Value<OptionalCodec<FlagCodec>, &S::healthcheck>(
            "healthcheck",
            "false: ignore the image's HEALTHCHECK; true: there must be a "
            "health check, and it follows Docker's rules",
@@ -99,33 +99,33 @@ const Table& ReadyTable() {
        Value<OptionalTextCodec, &S::command>(
            "command", "health check that must exit with code 0 on the node",
            "\"pg_isready -h {ip}\""),
-       Value<Maybe<DurationCodec>, &S::timeout>(
+       Value<OptionalCodec<DurationCodec>, &S::timeout>(
            "timeout",
            "time limit of each attempt of the health check; unset: 30s under "
            "Docker's rules, otherwise 10s",
            "\"1s\"")
            .Between(kMillisecond, kMaxStartTime),
-       Value<Maybe<DurationCodec>, &S::interval>(
+       Value<OptionalCodec<DurationCodec>, &S::interval>(
            "interval",
            "time before each attempt; unset: 30s. This key and the next three "
            "select Docker's rules",
            "\"2s\"")
            .Between(kMillisecond, kMaxStartTime),
-       Value<Maybe<Count32>, &S::retries>(
+       Value<OptionalCodec<Count32>, &S::retries>(
            "retries",
            "failures in a row after which the node is unhealthy; unset: 3", "5")
            .Between(1, kMaxHealthRetries),
-       Value<Maybe<DurationCodec>, &S::start_period>(
+       Value<OptionalCodec<DurationCodec>, &S::start_period>(
            "start_period",
            "time after the start in which failures do not count, unless the "
            "check has already passed; unset: 0s",
            "\"10s\"")
            .Between(0, kMaxStartTime),
-       Value<Maybe<DurationCodec>, &S::start_interval>(
+       Value<OptionalCodec<DurationCodec>, &S::start_interval>(
            "start_interval",
            "replaces `interval` during the start period; unset: 5s", "\"1s\"")
            .Between(kMillisecond, kMaxStartTime),
-       Value<Maybe<DurationCodec>, &S::within>(
+       Value<OptionalCodec<DurationCodec>, &S::within>(
            "within",
            "time that the node may take to become ready at its first start; "
            "unset: 60s, plus the time that it may take to become unhealthy",
@@ -168,7 +168,7 @@ const Table& GuestTable() {
        Value<TextListCodec, &S::aliases>(
            "aliases", "additional host names that resolve to these nodes",
            "[\"postgres\"]"),
-       Value<Maybe<ChoiceCodec<NodeRole>>, &S::role>(
+       Value<OptionalCodec<ChoiceCodec<NodeRole>>, &S::role>(
            "role",
            "role of the nodes (default: server if they have a program, "
            "otherwise driver). Jobs and drivers get only network faults",
@@ -182,10 +182,10 @@ const Table& GuestTable() {
            "image_digest",
            "digest of the image; written by Wringer and checked by `replay`",
            "\"sha256:...\""),
-       Value<Maybe<StringListCodec>, &S::entrypoint>(
+       Value<OptionalCodec<StringListCodec>, &S::entrypoint>(
            "entrypoint", "replaces the image's ENTRYPOINT, and drops its CMD",
            "[\"python3\"]"),
-       Value<Maybe<StringListCodec>, &S::command>(
+       Value<OptionalCodec<StringListCodec>, &S::command>(
            "command", "replaces the image's CMD",
            "[\"postgres\", \"-c\", \"fsync=on\"]"),
        Value<OptionalTextCodec, &S::user>("user", "replaces the image's USER",
@@ -261,7 +261,7 @@ const Table& CommandTable() {
            "\"random\"",
            "4")
            .Between(0, 64),
-       Value<Maybe<DurationCodec>, &S::timeout>(
+       Value<OptionalCodec<DurationCodec>, &S::timeout>(
            "timeout",
            "kill the command after this time, including retries; unset: it "
            "must finish within 60s (for commands during the load, 60s after "
@@ -336,7 +336,7 @@ const Table& GuestRunTable() {
     for (Field& field : table.fields) {
       if (field.key == "limits") field.table = GuestLimitsTable;
       if (field.key == "settle")
-        field.about =
+        field.description =
             "time allowed for the programs to recover after the faults";
     }
     return table;
@@ -348,7 +348,7 @@ const Table& GuestRunTable() {
 
 const Table& ProgramsTable() {
   using S = ProgramsSpec;
-  constexpr auto kOwn = &Scenario::own;
+  constexpr auto kOwn = &Scenario::system_data;
   static const Table kTable = [] {
     Table table = BlackBoxTable();
     std::vector<Field>& fields = table.fields;
@@ -371,7 +371,7 @@ const Table& ProgramsTable() {
             "also affect files written during the first start"));
     fields.insert(
         place("run"),
-        Value<Maybe<TextCodec>, kOwn, kAs<S>, &S::start_date>(
+        Value<OptionalCodec<TextCodec>, kOwn, kAs<S>, &S::start_date>(
             "start_date",
             "the clocks start at midnight UTC on this day; unset: 2024-01-01",
             "\"2031-05-17\""));

@@ -21,13 +21,13 @@
 namespace wringer::sim {
 namespace {
 
-std::string WithSettings(const Scenario& scenario, Slice text) {
-  return absl::StrReplaceAll(WithOptions(scenario, text),
-                             {{"{variant}", Programs(scenario).variant}});
+std::string ExpandOptionsAndVariant(const Scenario& scenario, Slice text) {
+  return absl::StrReplaceAll(ExpandOptions(scenario, text),
+                             {{"{variant}", ProgramsSpecOf(scenario).variant}});
 }
 
 bool HasFixedProjectPath(const Scenario& scenario) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   std::vector<std::string> paths;
   if (spec.client) paths = spec.client->folders;
   for (const GuestSpec& group : spec.guests) {
@@ -42,7 +42,7 @@ bool HasFixedProjectPath(const Scenario& scenario) {
   }
   bool shows_project = false;
   for (const std::string& written : paths) {
-    const std::string path = WithSettings(scenario, written);
+    const std::string path = ExpandOptionsAndVariant(scenario, written);
     if (path.starts_with('/')) continue;
     if (absl::StrContains("/" + path + "/", "/../")) return false;
     shows_project = true;
@@ -50,7 +50,7 @@ bool HasFixedProjectPath(const Scenario& scenario) {
   return shows_project;
 }
 
-std::string HerePath(const Scenario& scenario) {
+std::string GuestProjectPath(const Scenario& scenario) {
   return HasFixedProjectPath(scenario) ? guest::kProjectDirectory
                                        : ProjectDirectory(scenario);
 }
@@ -69,7 +69,7 @@ std::uint32_t NumberInName(Slice name) {
 }
 
 // The texts of a group in which placeholders are replaced.
-std::vector<std::string> TextsOf(const GuestSpec& group) {
+std::vector<std::string> ExpandableTextsOf(const GuestSpec& group) {
   std::vector<std::string> texts = group.environment;
   texts.insert(texts.end(), {group.setup, group.run, group.ready.command});
   for (const auto* words : {&group.entrypoint, &group.command}) {
@@ -127,7 +127,7 @@ NodeRole RoleOf(const GuestSpec& group) {
 std::vector<std::string> HostNames(const Scenario& scenario) {
   std::vector<std::string> names;
   std::vector<Slice> unnumbered;
-  for (const GuestSpec& group : Programs(scenario).guests) {
+  for (const GuestSpec& group : ProgramsSpecOf(scenario).guests) {
     for (const std::string& name : group.nodes) {
       const std::size_t number = NumberInName(name);
       if (number == 0) {
@@ -155,7 +155,7 @@ NodeId NodeNamed(const Scenario& scenario, Slice name) {
 
 std::vector<NodeId> NodesWithNameOrAlias(const Scenario& scenario, Slice name) {
   std::vector<NodeId> nodes;
-  for (const GuestSpec& group : Programs(scenario).guests) {
+  for (const GuestSpec& group : ProgramsSpecOf(scenario).guests) {
     for (const std::string& node : group.nodes) {
       if (node == name || absl::c_linear_search(group.aliases, name))
         nodes.push_back(NodeNamed(scenario, node));
@@ -217,20 +217,20 @@ std::optional<Nanos> ParseStartDate(Slice text) {
 }
 
 bool CanPinClients(const Scenario& scenario) {
-  const auto& client = Programs(scenario).client;
+  const auto& client = ProgramsSpecOf(scenario).client;
   return client && (client->protocol != "command" ||
                     client->run.find("{servers}") != std::string::npos);
 }
 
 bool KnowsLeader(const Scenario& scenario) {
-  return absl::c_any_of(Programs(scenario).guests, [](const GuestSpec& guest) {
-    return !guest.leader_says.empty();
-  });
+  return absl::c_any_of(
+      ProgramsSpecOf(scenario).guests,
+      [](const GuestSpec& guest) { return !guest.leader_says.empty(); });
 }
 
 const GuestSpec& GuestOf(const Scenario& scenario, NodeId node) {
   const std::string name = HostNames(scenario)[node.value() - 1];
-  return *absl::c_find_if(Programs(scenario).guests,
+  return *absl::c_find_if(ProgramsSpecOf(scenario).guests,
                           [&](const GuestSpec& spec) {
                             return absl::c_linear_search(spec.nodes, name);
                           });
@@ -238,7 +238,7 @@ const GuestSpec& GuestOf(const Scenario& scenario, NodeId node) {
 
 std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party) {
   std::vector<NodeId> servers;
-  if (const auto& client = Programs(scenario).client) {
+  if (const auto& client = ProgramsSpecOf(scenario).client) {
     for (const std::string& name : client->nodes) {
       servers.push_back(NodeNamed(scenario, name));
     }
@@ -252,16 +252,16 @@ std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party) {
 }
 
 bool UsesAddressOf(const Scenario& scenario, NodeId node) {
-  const ProgramsSpec& spec = Programs(scenario);
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
   const std::string address = guest::AddressText(guest::AddressOf(node));
   const auto mentions = [&](Slice text, bool on_node) {
     return HasAddress(on_node ? ExpandPlaceholders(scenario, node, text)
-                              : WithSettings(scenario, text),
+                              : ExpandOptionsAndVariant(scenario, text),
                       address);
   };
   bool used = false;
   for (const GuestSpec& group : spec.guests) {
-    for (const std::string& text : TextsOf(group))
+    for (const std::string& text : ExpandableTextsOf(group))
       used |= mentions(text, &group == &GuestOf(scenario, node));
   }
   for (const CommandSpec& command : spec.commands) {
@@ -276,9 +276,9 @@ bool UsesAddressOf(const Scenario& scenario, NodeId node) {
               : absl::c_linear_search(ServersFor(scenario, node), node));
 }
 
-std::string WithOptions(const Scenario& scenario, Slice text) {
+std::string ExpandOptions(const Scenario& scenario, Slice text) {
   std::vector<std::pair<std::string, std::string>> replacements;
-  for (const OptionSpec& option : Programs(scenario).options) {
+  for (const OptionSpec& option : ProgramsSpecOf(scenario).options) {
     const std::string name = absl::StrCat("{", option.name, "}");
     if (option.values.empty()) continue;  // the checks report it
     replacements.emplace_back(name,
@@ -289,20 +289,20 @@ std::string WithOptions(const Scenario& scenario, Slice text) {
 }
 
 std::string ProjectDirectory(const Scenario& scenario) {
-  if (const auto& bundle = Programs(scenario).bundle) return bundle->here;
+  if (const auto& bundle = ProgramsSpecOf(scenario).bundle) return bundle->here;
   std::error_code error;
   return std::filesystem::current_path(error);
 }
 
 guest::HostView HostViewOf(const Scenario& scenario) {
-  const auto& bundle = Programs(scenario).bundle;
-  return {.project =
+  const auto& bundle = ProgramsSpecOf(scenario).bundle;
+  return {.project_directory =
               HasFixedProjectPath(scenario) ? ProjectDirectory(scenario) : "",
           .root = bundle ? bundle->directory + "/root" : ""};
 }
 
 std::string GuestPathOf(const Scenario& scenario, Slice path) {
-  std::string full = (std::filesystem::path(HerePath(scenario)) /
+  std::string full = (std::filesystem::path(GuestProjectPath(scenario)) /
                       ExpandPlaceholders(scenario, NodeId(1), path))
                          .lexically_normal();
   if (full.size() > 1 && full.ends_with('/')) full.pop_back();
@@ -320,8 +320,8 @@ std::string ExpandPlaceholders(const Scenario& scenario, NodeId party,
                                 absl::StrCat(NumberOf(party)),
                                 guest::AddressText(guest::AddressOf(party)),
                                 absl::StrJoin(names, " "),
-                                Programs(scenario).variant,
-                                HerePath(scenario)};
+                                ProgramsSpecOf(scenario).variant,
+                                GuestProjectPath(scenario)};
   static_assert(std::size(values) == std::size(kPlaceholders));
   std::vector<std::pair<std::string, std::string>> replacements;
   for (std::size_t i = 0; i < std::size(values); ++i) {
@@ -329,7 +329,7 @@ std::string ExpandPlaceholders(const Scenario& scenario, NodeId party,
     replacements.emplace_back(name, values[i]);
     replacements.emplace_back("$" + name, "$" + name);
   }
-  return absl::StrReplaceAll(WithOptions(scenario, text), replacements);
+  return absl::StrReplaceAll(ExpandOptions(scenario, text), replacements);
 }
 
 }  // namespace wringer::sim

@@ -149,14 +149,14 @@ struct ProgramsSpec {
   bool operator==(const ProgramsSpec&) const = default;
 };
 
-inline const ProgramsSpec& Programs(const Scenario& scenario) {
-  return scenario.own.As<ProgramsSpec>();
+inline const ProgramsSpec& ProgramsSpecOf(const Scenario& scenario) {
+  return scenario.system_data.As<ProgramsSpec>();
 }
 
 inline constexpr char kDefaultStartDate[] = "2024-01-01";
 // For ParseStartDate.
 inline std::string StartDateOf(const Scenario& scenario) {
-  return Programs(scenario).start_date.value_or(kDefaultStartDate);
+  return ProgramsSpecOf(scenario).start_date.value_or(kDefaultStartDate);
 }
 
 // In a command, this stands for the directory of its JUnit files.
@@ -210,13 +210,13 @@ std::vector<NodeId> ServersFor(const Scenario& scenario, NodeId party);
 bool UsesAddressOf(const Scenario& scenario, NodeId node);
 
 // Replaces {NAME} by the value of each option, except after a dollar sign.
-std::string WithOptions(const Scenario& scenario, Slice text);
+std::string ExpandOptions(const Scenario& scenario, Slice text);
 
 // The current directory, or the one in which the scenario's bundle was made.
 std::string ProjectDirectory(const Scenario& scenario);
 // Where the guests find the host's files. {here} is guest::kProjectDirectory if
 // the scenario shows a part of the project, and nothing through "{here}/..".
-// Otherwise it is the real path, and HostView::project is empty.
+// Otherwise it is the real path, and HostView::project_directory is empty.
 guest::HostView HostViewOf(const Scenario& scenario);
 // The guest path of an entry of `folders`, or of the source of a mount.
 std::string GuestPathOf(const Scenario& scenario, Slice path);

@@ -15,14 +15,16 @@
 namespace wringer::sim::guest {
 namespace {
 
-absl::Status NotHttp() { return absl::DataLossError("the reply is not HTTP"); }
+absl::Status NotHttpError() {
+  return absl::DataLossError("the reply is not HTTP");
+}
 
 // Returns "" after the last chunk.
 absl::StatusOr<std::string> ReadChunk(TcpStream& stream, Nanos deadline) {
   WR_ASSIGN_OR_RETURN(const std::string line,
                       stream.ReadUntil("\r\n", deadline));
   std::uint32_t size = 0;
-  if (!absl::SimpleHexAtoi(line, &size)) return NotHttp();
+  if (!absl::SimpleHexAtoi(line, &size)) return NotHttpError();
   WR_ASSIGN_OR_RETURN(std::string chunk, stream.Read(size, deadline));
   // An empty line ends a chunk, and also the trailers after the last one.
   for (std::string rest = "-"; !rest.empty();) {
@@ -52,7 +54,7 @@ absl::StatusOr<std::string> ReadResponse(TcpStream& stream, Nanos deadline) {
   for (Slice line : absl::StrSplit(head, "\r\n")) {
     if (absl::ConsumePrefix(&line, "content-length:") &&
         !absl::SimpleAtoi(line, &length.emplace())) {
-      return NotHttp();
+      return NotHttpError();
     }
   }
   WR_ASSIGN_OR_RETURN(std::string body, length ? stream.Read(*length, deadline)
@@ -72,29 +74,30 @@ std::string PutRequest(Slice key, Slice value) {
 }
 
 // The gateway leaves out members that have their default value.
-reports::Json Member(const reports::Json& object, Slice name) {
+reports::Json MemberOrDefault(const reports::Json& object, Slice name) {
   const reports::Json* member = object.Find(name);
   return member == nullptr ? reports::Json() : *member;
 }
 
 // The gateway writes 64-bit integers as strings.
-std::int64_t Number(const reports::Json& object, Slice name) {
+std::int64_t Int64Member(const reports::Json& object, Slice name) {
   std::int64_t number = 0;
-  return absl::SimpleAtoi(Member(object, name).text, &number) ? number : 0;
+  return absl::SimpleAtoi(MemberOrDefault(object, name).text, &number) ? number
+                                                                       : 0;
 }
 
 absl::StatusOr<std::int64_t> RevisionOf(
     const absl::StatusOr<reports::Json>& reply) {
   if (!reply.ok()) return reply.status();
-  return Number(Member(*reply, "header"), "revision");
+  return Int64Member(MemberOrDefault(*reply, "header"), "revision");
 }
 
 EtcdEvent EventOf(const reports::Json& json) {
-  const reports::Json pair = Member(json, "kv");
-  EtcdEvent event{.revision = Number(pair, "mod_revision"),
-                  .deleted = Member(json, "type").text == "DELETE"};
-  absl::Base64Unescape(Member(pair, "key").text, &event.key);
-  absl::Base64Unescape(Member(pair, "value").text, &event.value);
+  const reports::Json pair = MemberOrDefault(json, "kv");
+  EtcdEvent event{.revision = Int64Member(pair, "mod_revision"),
+                  .deleted = MemberOrDefault(json, "type").text == "DELETE"};
+  absl::Base64Unescape(MemberOrDefault(pair, "key").text, &event.key);
+  absl::Base64Unescape(MemberOrDefault(pair, "value").text, &event.value);
   return event;
 }
 
@@ -126,10 +129,11 @@ absl::StatusOr<std::optional<std::string>> EtcdClient::Get(Slice key,
       Post("/v3/kv/range",
            absl::StrCat("{", BytesField("key", key), ",\"serializable\":",
                         serializable ? "true}" : "false}")));
-  const std::vector<reports::Json> found = Member(reply, "kvs").items;
+  const std::vector<reports::Json> found = MemberOrDefault(reply, "kvs").items;
   std::optional<std::string> value;
   if (!found.empty() &&
-      !absl::Base64Unescape(Member(found[0], "value").text, &value.emplace())) {
+      !absl::Base64Unescape(MemberOrDefault(found[0], "value").text,
+                            &value.emplace())) {
     return UnknownEffect("the value is not in base64");
   }
   return value;
@@ -149,62 +153,65 @@ absl::StatusOr<std::int64_t> EtcdClient::Delete(Slice key) {
 // The watch covers all keys, so every revision but the first has an event.
 absl::Status EtcdClient::OpenWatch(std::int64_t from, Nanos deadline) {
   const Slice all("\0", 1);
-  watch_text_.clear();
-  watched_.events.clear();
-  watch_reached_ = std::max<std::int64_t>(from - 1, 1);
-  WR_RETURN_IF_ERROR(watch_.Connect(server(), deadline));
-  WR_RETURN_IF_ERROR(watch_.Write(
-      HttpPost("/v3/watch",
-               absl::StrCat(R"({"create_request":{)", BytesField("key", all),
-                            ",", BytesField("range_end", all),
-                            R"(,"start_revision":)", watch_reached_ + 1, "}}")),
+  watch_buffer_.clear();
+  pending_changes_.events.clear();
+  watch_revision_ = std::max<std::int64_t>(from - 1, 1);
+  WR_RETURN_IF_ERROR(watch_stream_.Connect(server(), deadline));
+  WR_RETURN_IF_ERROR(watch_stream_.Write(
+      HttpPost(
+          "/v3/watch",
+          absl::StrCat(R"({"create_request":{)", BytesField("key", all), ",",
+                       BytesField("range_end", all), R"(,"start_revision":)",
+                       watch_revision_ + 1, "}}")),
       deadline));
   WR_ASSIGN_OR_RETURN(const std::string head,
-                      watch_.ReadUntil("\r\n\r\n", deadline));
+                      watch_stream_.ReadUntil("\r\n\r\n", deadline));
   return absl::StartsWith(head, "HTTP/1.1 200") ? absl::OkStatus()
                                                 : absl::UnavailableError(head);
 }
 
 absl::Status EtcdClient::ReadWatch(Nanos deadline) {
-  while (!absl::StrContains(watch_text_, '\n')) {
-    WR_ASSIGN_OR_RETURN(const std::string chunk, ReadChunk(watch_, deadline));
+  while (!absl::StrContains(watch_buffer_, '\n')) {
+    WR_ASSIGN_OR_RETURN(const std::string chunk,
+                        ReadChunk(watch_stream_, deadline));
     if (chunk.empty()) return absl::UnavailableError("the watch has ended");
-    watch_text_ += chunk;
+    watch_buffer_ += chunk;
   }
-  const std::string line = watch_text_.substr(0, watch_text_.find('\n'));
-  watch_text_.erase(0, line.size() + 1);
+  const std::string line = watch_buffer_.substr(0, watch_buffer_.find('\n'));
+  watch_buffer_.erase(0, line.size() + 1);
   WR_ASSIGN_OR_RETURN(const reports::Json response, reports::ParseJson(line));
-  const reports::Json result = Member(response, "result");
-  if (const std::int64_t compacted = Number(result, "compact_revision")) {
-    watched_.compacted = compacted;
+  const reports::Json result = MemberOrDefault(response, "result");
+  if (const std::int64_t compacted = Int64Member(result, "compact_revision")) {
+    pending_changes_.compact_revision = compacted;
     return OpenWatch(compacted, deadline);
   }
   if (response.Find("result") == nullptr ||
-      Member(result, "canceled").boolean) {
+      MemberOrDefault(result, "canceled").boolean) {
     return absl::UnavailableError(line);
   }
-  for (const reports::Json& json : Member(result, "events").items) {
-    const EtcdEvent& event = watched_.events.emplace_back(EventOf(json));
-    watch_reached_ = std::max(watch_reached_, event.revision);
+  for (const reports::Json& json : MemberOrDefault(result, "events").items) {
+    const EtcdEvent& event =
+        pending_changes_.events.emplace_back(EventOf(json));
+    watch_revision_ = std::max(watch_revision_, event.revision);
   }
   return absl::OkStatus();
 }
 
-absl::StatusOr<EtcdChanges> EtcdClient::Changes(std::int64_t from) {
+absl::StatusOr<EtcdChanges> EtcdClient::ChangesSince(std::int64_t from) {
   WR_ASSIGN_OR_RETURN(
       const std::int64_t current,
       RevisionOf(Post("/v3/kv/range",
                       absl::StrCat("{", BytesField("key", "any"), "}"))));
   const Nanos deadline = runtime_.Monotonic() + options_.timeout;
   absl::Status status;
-  if (!watch_.connected() || from == 0 || from < watch_from_) {
+  if (!watch_stream_.connected() || from == 0 || from < watch_from_) {
     status = OpenWatch(from, deadline);
   }
   watch_from_ = from;
-  while (status.ok() && watch_reached_ < current) status = ReadWatch(deadline);
-  if (status.ok()) return std::exchange(watched_, {});
-  watch_.Close();
-  watched_ = {};
+  while (status.ok() && watch_revision_ < current) status = ReadWatch(deadline);
+  if (status.ok()) return std::exchange(pending_changes_, {});
+  watch_stream_.Close();
+  pending_changes_ = {};
   return UnknownEffect(status.message());
 }
 
@@ -217,15 +224,17 @@ absl::StatusOr<bool> EtcdClient::CompareAndSet(Slice key, Slice expected,
                                       BytesField("value", expected),
                                       R"(}],"success":[{"requestPut":)",
                                       PutRequest(key, value), "}]}")));
-  return Member(reply, "succeeded").boolean;
+  return MemberOrDefault(reply, "succeeded").boolean;
 }
 
 absl::StatusOr<bool> EtcdClient::IsLeader() {
   WR_ASSIGN_OR_RETURN(const reports::Json reply,
                       Post("/v3/maintenance/status", "{}"));
-  const std::string leader = Member(reply, "leader").text;
+  const std::string leader = MemberOrDefault(reply, "leader").text;
   return !leader.empty() &&
-         leader == Member(Member(reply, "header"), "member_id").text;
+         leader ==
+             MemberOrDefault(MemberOrDefault(reply, "header"), "member_id")
+                 .text;
 }
 
 }  // namespace wringer::sim::guest

@@ -35,7 +35,8 @@ struct EtcdEvent {
 
 struct EtcdChanges {
   std::vector<EtcdEvent> events{};  // in the order in which they arrived
-  std::int64_t compacted = 0;       // the events before this revision are gone
+  // The events before this revision are gone.
+  std::int64_t compact_revision = 0;
 };
 
 class EtcdClient {
@@ -44,7 +45,7 @@ class EtcdClient {
       : runtime_(*stack->runtime()),
         options_(std::move(options)),
         stream_(stack),
-        watch_(stack) {}
+        watch_stream_(stack) {}
 
   // Nothing if the key does not exist. With `serializable`, the server answers
   // from its own copy, which may be stale.
@@ -56,7 +57,7 @@ class EtcdClient {
   // Returns the events of all keys from the revision `from` on, up to at least
   // the revision that a linearizable read reports. They come from a watch that
   // stays open for the next call, which is for a later `from`.
-  absl::StatusOr<EtcdChanges> Changes(std::int64_t from);
+  absl::StatusOr<EtcdChanges> ChangesSince(std::int64_t from);
   // Returns false if the key does not have the value `expected`.
   absl::StatusOr<bool> CompareAndSet(Slice key, Slice expected, Slice value);
   // Whether the server that answers believes that it is the leader.
@@ -66,17 +67,17 @@ class EtcdClient {
  private:
   absl::StatusOr<reports::Json> Post(Slice path, Slice body);
   absl::Status OpenWatch(std::int64_t from, Nanos deadline);
-  // Adds the next response of the watch to watched_.
+  // Adds the next response of the watch to pending_changes_.
   absl::Status ReadWatch(Nanos deadline);
 
   NodeRuntime& runtime_;
   const EtcdClientOptions options_;
   TcpStream stream_;
-  TcpStream watch_;
-  std::string watch_text_;          // received, but not yet a whole line
-  EtcdChanges watched_;             // not yet returned
-  std::int64_t watch_from_ = 0;     // of the latest call of Changes
-  std::int64_t watch_reached_ = 0;  // the highest revision received
+  TcpStream watch_stream_;
+  std::string watch_buffer_;         // received, but not yet a whole line
+  EtcdChanges pending_changes_;      // not yet returned
+  std::int64_t watch_from_ = 0;      // of the latest call of ChangesSince
+  std::int64_t watch_revision_ = 0;  // the highest revision received
   std::size_t next_server_ = 0;
 };
 

@@ -16,11 +16,11 @@ namespace {
 
 constexpr std::uint32_t kProtocolVersion = 3 << 16;
 constexpr std::uint32_t kClearTextPassword = 3;
-constexpr Slice kZero("\0", 1);
+constexpr Slice kNulByte("\0", 1);
 
 // After an error whose SQLSTATE begins so, the transaction has not committed:
 // conflicts, deadlocks, read-only servers, constraints and mistakes in the SQL.
-constexpr Slice kRolledBack[] = {"40001", "40P01", "25", "23", "42"};
+constexpr Slice kRollbackSqlStates[] = {"40001", "40P01", "25", "23", "42"};
 
 std::string BigEndian(std::size_t n) {
   return {char(n >> 24), char(n >> 16), char(n >> 8), char(n)};
@@ -58,7 +58,7 @@ std::string ErrorOfFields(Slice fields) {
 
 absl::Status PostgresClient::Send(Slice type, Slice body, Nanos deadline) {
   return stream_.Write(
-      absl::StrCat(type, BigEndian(body.size() + 5), body, kZero), deadline);
+      absl::StrCat(type, BigEndian(body.size() + 5), body, kNulByte), deadline);
 }
 
 absl::StatusOr<PostgresClient::Message> PostgresClient::Receive(
@@ -89,7 +89,8 @@ absl::Status PostgresClient::Read(Response* response, Nanos deadline) {
       WR_RETURN_IF_ERROR(Authenticate(message.body, deadline));
     } else if (message.type == 'S') {
       response->standby |=
-          message.body == absl::StrCat("in_hot_standby", kZero, "on", kZero);
+          message.body ==
+          absl::StrCat("in_hot_standby", kNulByte, "on", kNulByte);
     } else if (message.type == 'D') {
       response->rows.push_back(FirstColumn(message.body));
     } else if (message.type == 'E') {
@@ -106,8 +107,8 @@ absl::Status PostgresClient::Connect(Nanos deadline) {
       options_.servers[next_server_++ % options_.servers.size()], deadline));
   WR_RETURN_IF_ERROR(Send(
       "",
-      absl::StrCat(BigEndian(kProtocolVersion), "user", kZero, options_.user,
-                   kZero, "database", kZero, options_.database, kZero),
+      absl::StrCat(BigEndian(kProtocolVersion), "user", kNulByte, options_.user,
+                   kNulByte, "database", kNulByte, options_.database, kNulByte),
       deadline));
   Response response;
   const absl::Status read = Read(&response, deadline);
@@ -129,7 +130,7 @@ absl::StatusOr<PostgresClient::Rows> PostgresClient::Exchange(Slice sql,
     stream_.Close();
   }
   if (response.error.empty()) return UnknownEffect(status.message());
-  const bool refused = absl::c_any_of(kRolledBack, [&](Slice state) {
+  const bool refused = absl::c_any_of(kRollbackSqlStates, [&](Slice state) {
     return absl::StartsWith(response.error, state);
   });
   return refused ? NoEffect(response.error) : UnknownEffect(response.error);
@@ -144,7 +145,8 @@ absl::StatusOr<PostgresClient::Rows> PostgresClient::Query(Slice sql) {
   return NoEffect(ready.message());
 }
 
-absl::StatusOr<PostgresClient::Rows> PostgresClient::Continue(Slice sql) {
+absl::StatusOr<PostgresClient::Rows> PostgresClient::QueryOnSameConnection(
+    Slice sql) {
   if (stream_.idle()) {
     return Exchange(sql, runtime_.Monotonic() + options_.timeout);
   }

@@ -40,7 +40,7 @@ class PostgresClient {
   absl::StatusOr<Rows> Query(Slice sql);
   // Like Query, but fails if the connection of the last call has closed, and
   // with it the transaction.
-  absl::StatusOr<Rows> Continue(Slice sql);
+  absl::StatusOr<Rows> QueryOnSameConnection(Slice sql);
   Endpoint server() const { return stream_.remote(); }
 
  private:

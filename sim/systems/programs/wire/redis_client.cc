@@ -15,11 +15,11 @@ constexpr int kMaxRedirections = 5;
 constexpr int kMaxReplyDepth = 16;
 
 // Redis sends these errors before it executes anything.
-constexpr Slice kRefusals[] = {
+constexpr Slice kRefusalCodes[] = {
     "READONLY", "LOADING", "MASTERDOWN",  "BUSY",     "NOREPLICAS", "MISCONF",
     "OOM",      "NOAUTH",  "CLUSTERDOWN", "TRYAGAIN", "WRONGTYPE"};
 
-absl::Status NotResp() {
+absl::Status NotRespError() {
   return absl::DataLossError("the reply is not in the Redis protocol");
 }
 
@@ -31,7 +31,7 @@ std::optional<Endpoint> ParseServer(Slice text) {
 
 bool IsRefusal(Slice code) {
   return code == "MOVED" || code == "ASK" ||
-         absl::c_linear_search(kRefusals, code);
+         absl::c_linear_search(kRefusalCodes, code);
 }
 
 }  // namespace
@@ -40,16 +40,16 @@ absl::StatusOr<RedisReply> RedisClient::ReadReply(int depth, Nanos deadline) {
   using Type = RedisReply::Type;
   WR_ASSIGN_OR_RETURN(const std::string line,
                       stream_.ReadUntil("\r\n", deadline));
-  if (line.empty() || depth > kMaxReplyDepth) return NotResp();
+  if (line.empty() || depth > kMaxReplyDepth) return NotRespError();
   RedisReply reply{.text = line.substr(1)};
   if (line[0] == '+' || line[0] == '-') {
     reply.type = line[0] == '+' ? Type::kText : Type::kError;
     return reply;
   }
   std::int64_t n = 0;
-  if (!absl::SimpleAtoi(reply.text, &n)) return NotResp();
+  if (!absl::SimpleAtoi(reply.text, &n)) return NotRespError();
   if (line[0] == ':') return RedisReply{Type::kInteger, reply.text};
-  if (line[0] != '$' && line[0] != '*') return NotResp();
+  if (line[0] != '$' && line[0] != '*') return NotRespError();
   if (n < 0) return RedisReply{};
   if (line[0] == '$') {
     WR_ASSIGN_OR_RETURN(reply.text, stream_.Read(std::size_t(n) + 2, deadline));
@@ -144,7 +144,7 @@ absl::StatusOr<RedisReply> RedisClient::Call(
   return NoEffect(ready.message());
 }
 
-absl::StatusOr<RedisReply> RedisClient::Continue(
+absl::StatusOr<RedisReply> RedisClient::CallOnSameConnection(
     const std::vector<std::string>& command) {
   if (!stream_.idle()) {
     stream_.Close();

@@ -44,7 +44,8 @@ class RedisClient {
   absl::StatusOr<RedisReply> Call(const std::vector<std::string>& command);
   // Like Call, but only on the connection of the last command, as WAIT and the
   // commands after WATCH need it. An error ends the connection.
-  absl::StatusOr<RedisReply> Continue(const std::vector<std::string>& command);
+  absl::StatusOr<RedisReply> CallOnSameConnection(
+      const std::vector<std::string>& command);
   Endpoint server() const { return stream_.remote(); }
 
  private:

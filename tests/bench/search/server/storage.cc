@@ -237,7 +237,7 @@ std::size_t Wal::Replay(Slice bytes, Index snapshot_index, Log* log) {
     Reader in(*payload);
     switch (in.Enum(Record::kState)) {
       case Record::kState:
-        state_ = {in.Varint(), in.As<NodeId>(), in.Varint()};
+        state_ = {in.Varint(), in.ReadId<NodeId>(), in.Varint()};
         break;
       case Record::kReset:
         *log = {};

@@ -107,22 +107,22 @@ TEST(ClientServerOptions, ClientsCannotUseAllFileDescriptors) {
   ASSERT_EQ(::getrlimit(RLIMIT_NOFILE, &before), 0);
   const rlimit low{.rlim_cur = 200, .rlim_max = before.rlim_max};
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &low), 0);
-  EXPECT_EQ(ClientServerOptions{}.connections, 100u);
+  EXPECT_EQ(ClientServerOptions{}.max_connections, 100u);
   ASSERT_EQ(::setrlimit(RLIMIT_NOFILE, &before), 0);
 }
 
 TEST_F(ClientServerTest, ConnectionsBeyondTheLimitAreRejected) {
-  options_.connections = 2;
+  options_.max_connections = 2;
   Start();
   const auto one = Connect();
   const auto two = Connect();
-  RunUntil([&] { return server_->size() == 2; });
+  RunUntil([&] { return server_->connection_count() == 2; });
   const auto three = Connect();
   RunUntil([&] { return three->closed; });
   EXPECT_EQ(three->got, "-ERR max number of clients reached\r\n");
-  EXPECT_EQ(server_->rejected(), 1u);
+  EXPECT_EQ(server_->rejected_connections(), 1u);
   one->socket.Close();
-  RunUntil([&] { return server_->size() == 1; });
+  RunUntil([&] { return server_->connection_count() == 1; });
   const auto four = Connect();
   four->socket.output()->append("PING\r\n");
   four->socket.Flush();
@@ -130,7 +130,7 @@ TEST_F(ClientServerTest, ConnectionsBeyondTheLimitAreRejected) {
 }
 
 TEST_F(ClientServerTest, NewClientEvictsTheOldestUnauthenticatedClient) {
-  options_.connections = 3;
+  options_.max_connections = 3;
   Start();
   DemandPassword();
   const auto log_in = [&] {
@@ -146,7 +146,7 @@ TEST_F(ClientServerTest, NewClientEvictsTheOldestUnauthenticatedClient) {
   const auto second = log_in();
   RunUntil([&] { return older->closed; });
   EXPECT_FALSE(first->closed || newer->closed);
-  EXPECT_EQ(server_->size(), 3u);
+  EXPECT_EQ(server_->connection_count(), 3u);
 }
 
 TEST_F(ClientServerTest, IdleConnectionsDoNotBlockTheStatusPort) {
@@ -170,16 +170,18 @@ TEST_F(ClientServerTest, IdleConnectionsDoNotBlockTheStatusPort) {
 TEST_F(ClientServerTest, SlowReaderGetsBackpressureAndStaysConnected) {
   Start();
   const auto slow = ConnectSlowClient();
-  RunUntil([&] { return server_->unread() > options_.unread_bytes; });
+  RunUntil([&] {
+    return server_->unread_reply_bytes() > options_.max_unread_bytes;
+  });
   for (int i = 0; i < 20; ++i) loop_->Turn(kMillisecond);
-  EXPECT_LT(server_->unread(), 4u << 20);
+  EXPECT_LT(server_->unread_reply_bytes(), 4u << 20);
   slow->socket.SetReading(true);
   RunUntil([&] { return slow->got.size() > 8u << 20; });
-  EXPECT_EQ(server_->closed_slow(), 0u);
+  EXPECT_EQ(server_->slow_clients_closed(), 0u);
 }
 
 TEST_F(ClientServerTest, UnauthenticatedClientCannotBufferALongPipeline) {
-  options_.waiting_bytes = options_.unread_bytes = 1 << 10;
+  options_.max_waiting_bytes = options_.max_unread_bytes = 1 << 10;
   Start();
   DemandPassword();
   const auto stranger = Connect();
@@ -187,17 +189,19 @@ TEST_F(ClientServerTest, UnauthenticatedClientCannotBufferALongPipeline) {
   for (int i = 0; i < 1 << 20; ++i)
     stranger->socket.output()->append("GET k\n");
   stranger->socket.Flush();
-  RunUntil([&] { return server_->unread() > options_.unread_bytes; });
+  RunUntil([&] {
+    return server_->unread_reply_bytes() > options_.max_unread_bytes;
+  });
   for (int i = 0; i < 100; ++i) loop_->Turn(kMillisecond);
-  EXPECT_LT(server_->held_bytes(), 2u << 20);
+  EXPECT_LT(server_->buffered_bytes(), 2u << 20);
 }
 
 TEST_F(ClientServerTest, AClientThatReadsNothingIsDisconnected) {
   options_.slow_client_timeout = 5 * kMillisecond;
   Start();
   const auto slow = ConnectSlowClient();
-  RunUntil([&] { return server_->closed_slow() == 1; });
-  RunUntil([&] { return server_->size() == 0; });
+  RunUntil([&] { return server_->slow_clients_closed() == 1; });
+  RunUntil([&] { return server_->connection_count() == 0; });
 }
 
 // Commands that never become complete.
@@ -213,8 +217,8 @@ TEST_F(ClientServerTest, TotalClientBufferMemoryIsLimited) {
                     std::string(600 << 10, 'x'));
     large.back()->socket.Flush();
   }
-  RunUntil([&] { return server_->closed_large() == 5; });
-  EXPECT_LE(server_->held_bytes(), options_.max_total_bytes);
+  RunUntil([&] { return server_->large_clients_closed() == 5; });
+  EXPECT_LE(server_->buffered_bytes(), options_.max_total_bytes);
   small->socket.output()->append("PING\r\n");
   small->socket.Flush();
   RunUntil([&] { return small->got == "+PONG\r\n"; });

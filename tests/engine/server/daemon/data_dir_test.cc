@@ -106,7 +106,7 @@ bool NoticesCopy(const std::string& path) {
   EXPECT_TRUE((*folder)->DetectRestoredCopy().ok());
   EXPECT_TRUE((*folder)->IncrementStartCount().ok());
   EXPECT_TRUE((*folder)->SetHasServed().ok());
-  return (*folder)->copied();
+  return (*folder)->is_restored_copy();
 }
 
 TEST(DataDir, DetectsThatTheDirectoryWasCopied) {
@@ -191,12 +191,12 @@ TEST(Export, HashIsExportedAsDelFollowedByHset) {
 }
 
 TEST(MetricsText, UsesThePrometheusExpositionFormat) {
-  DurationCounts durations;
+  DurationHistogram durations;
   durations.Add(3 * kMillisecond, 2);
   durations.Add(20 * kSecond);
   MetricsText text;
   text.Gauge("peer_up", "1 if connected").Add("node=\"n2\"", 1);
-  text.Durations("sync_seconds", "Syncs").Add("", durations);
+  text.Histogram("sync_seconds", "Syncs").Add("", durations);
   EXPECT_TRUE(absl::StartsWith(text.text(),
                                "# HELP wringer_peer_up 1 if connected\n"
                                "# TYPE wringer_peer_up gauge\n"
@@ -243,7 +243,8 @@ TEST(ReplicaOptions, LeaderlessModelEnablesTheJournalAndFailureDetector) {
   NodeFile file;
   file.replication.model = settings::ReplicationModel::kQuorum;
   file.members = "n1=a:1 n2=a:2 n3=a:3";
-  file.replication.quorum.versions = replication::VersionScheme::kLww;
+  file.replication.quorum.versions =
+      replication::VersionScheme::kLastWriterWins;
   file.storage.memory.checkpoint_every = 2 * kMiB;  // used with every engine
   const Identity identity{.cluster = 5, .node = NodeId(2), .model = "quorum"};
   const auto options = ReplicaOptionsOf(file, identity);
@@ -251,7 +252,7 @@ TEST(ReplicaOptions, LeaderlessModelEnablesTheJournalAndFailureDetector) {
   EXPECT_TRUE(options->engine.journal);
   EXPECT_EQ(options->detector.members, options->replication.members);
   EXPECT_EQ(options->replication.quorum.versions,
-            replication::VersionScheme::kLww);
+            replication::VersionScheme::kLastWriterWins);
   // The file has the options of its own model only, and is read again.
   const std::string text = NodeFileText(file);
   EXPECT_FALSE(absl::StrContains(text, "[replication.raft]"));
@@ -300,7 +301,7 @@ TEST(NodeFile, ParsesTheSameTomlTablesAsScenarioFiles) {
       ReplicaOptionsOf(file, Identity{.cluster = 5, .node = NodeId(1)});
   ASSERT_TRUE(options.ok()) << options.status();
   EXPECT_EQ(options->engine.btree.cache_bytes, kGiB);
-  EXPECT_EQ(Differences(file, NodeFile()),
+  EXPECT_EQ(DifferingSettings(file, NodeFile()),
             (std::vector<std::string>{"storage.engine", "storage.btree.cache",
                                       "replication.raft.heartbeat"}));
 }

@@ -61,12 +61,12 @@ TEST(TextFile, WriteErrorIncludesThePath) {
 }
 
 TEST(Subprocess, ReturnsStdoutAndExitCode) {
-  const posix::ProcessResult ended =
-      posix::RunProgram({.words = {"sh", "-c", "pwd; exit 3"}, .folder = "/"});
-  EXPECT_EQ(ended.out, "/\n");
-  EXPECT_EQ(ended.code, 3);
+  const posix::ProcessResult ended = posix::RunProgram(
+      {.argv = {"sh", "-c", "pwd; exit 3"}, .working_dir = "/"});
+  EXPECT_EQ(ended.stdout_text, "/\n");
+  EXPECT_EQ(ended.exit_code, 3);
   EXPECT_FALSE(ended.ok());
-  EXPECT_EQ(posix::RunProgram({.words = {"no-such-program"}}).code, 127);
+  EXPECT_EQ(posix::RunProgram({.argv = {"no-such-program"}}).exit_code, 127);
 }
 
 // The main thread of the child ends first, so its command line is empty while
@@ -112,13 +112,14 @@ TEST(Addresses, PublicAddressUsesTheRemoteHostOfTheNode) {
 TEST(Subprocess, ReadsStdinFromAStringOrAFile) {
   const TemporaryFolder folder;
   const std::string path = folder.path() + "/out";
-  EXPECT_TRUE(posix::RunProgram({.words = {"cat"},
-                                 .capture = false,
-                                 .input = "a text",
-                                 .out_file = path})
+  EXPECT_TRUE(posix::RunProgram({.argv = {"cat"},
+                                 .capture_stdout = false,
+                                 .stdin_text = "a text",
+                                 .stdout_file = path})
                   .ok());
-  EXPECT_EQ(posix::RunProgram({.words = {"cat"}, .in_file = path}).out,
-            "a text");
+  EXPECT_EQ(
+      posix::RunProgram({.argv = {"cat"}, .stdin_file = path}).stdout_text,
+      "a text");
 }
 
 TEST(DeployTasks, PortCheckDetectsABracketedAddressInUse) {
@@ -137,7 +138,7 @@ TEST(DeployTasks, PortCheckDetectsABracketedAddressInUse) {
 
 TEST(DeployTasks, NodeStateRoundTrips) {
   NodeState state;
-  state.formatted = state.served = true;
+  state.formatted = state.has_served = true;
   state.name = "n2";
   state.pid = 17;
   state.options.storage.engine = "btree";
@@ -150,12 +151,12 @@ TEST(DeployTasks, NodeStateRoundTrips) {
   const NodeState same = DecodeState(EncodeState(state));
   EXPECT_EQ(same.name, "n2");
   EXPECT_EQ(same.pid, 17);
-  EXPECT_TRUE(same.formatted && same.served && !same.hangs);
+  EXPECT_TRUE(same.formatted && same.has_served && !same.hangs);
   EXPECT_EQ(same.metrics, state.metrics);
   EXPECT_EQ(same.options, state.options);
-  EXPECT_EQ(same.applied(), 11u);
+  EXPECT_EQ(same.total_applied(), 11u);
   EXPECT_EQ(same.Groups(), (std::vector<std::string>{"2", "3"}));
-  EXPECT_TRUE(same.Leads("3") && !same.leads());
+  EXPECT_TRUE(same.Leads("3") && !same.leads_first_group());
 }
 
 TEST(DeployTasks, NewDataDirectoryGetsTheSecretOfAnExistingNode) {

@@ -17,7 +17,7 @@ class DeployPlan : public testing::Test {
     for (const DeployedNode& node : nodes) {
       states.push_back({.formatted = true,
                         .name = node.name,
-                        .served = true,
+                        .has_served = true,
                         .options = node.options,
                         .pid = 7,
                         .metrics = {}});
@@ -87,8 +87,8 @@ TEST_F(DeployPlan, ANewClusterIsCreatedAndALostNodeIsRestored) {
   EXPECT_EQ(MakePlan(nodes, states, 1).steps,
             (Steps{Step::kNothing, Step::kRestore, Step::kStart}));
   // An interrupted `up`: the directories exist, and nothing was ever promised.
-  states[0].served = false;
-  states[2].served = false;
+  states[0].has_served = false;
+  states[2].has_served = false;
   EXPECT_EQ(MakePlan(nodes, states, 1).steps[1], Step::kCreate);
 }
 
@@ -102,7 +102,7 @@ TEST_F(DeployPlan, RefusesToStartIfAMajorityOfNodesLostTheirData) {
 
 TEST_F(DeployPlan, RefusesToCreateAClusterWhileAHostIsUnreachable) {
   states.assign(3, {});
-  states[2].unreachable = "ssh cannot reach it";
+  states[2].unreachable_reason = "ssh cannot reach it";
   EXPECT_EQ(MakePlan(nodes, states, 1).refusals.size(), 1u);
 }
 
@@ -140,22 +140,24 @@ TEST_F(DeployPlan, ReportsHungNodesAndUnreadableDataDirectories) {
 
 TEST_F(DeployPlan, JoiningNodeIsNotCountedAsAVoter) {
   Roster roster = FirstRoster(3);
-  ASSERT_FALSE(Begin({.adds = true, .removes = 2}, &roster));
+  ASSERT_FALSE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 2}, &roster));
   nodes = NodesOf(spec, settings, roster);
   states.emplace_back();
   for (const unsigned i : {0u, 2u})
     states[i].metrics["leader{group=\"2\"}"] = 1;
   const auto spare = [](std::size_t n) { return (n - 1) / 2; };
-  EXPECT_EQ(ServiceOf(nodes, states, spare).voters, 3u);  // no leader is known
+  EXPECT_EQ(ComputeServiceStatus(nodes, states, spare).voters,
+            3u);  // no leader is known
   states[0].metrics["role{group=\"2\",role=\"leader\"}"] = 1;
   for (const Slice name : {"n1", "n2", "n3"}) {
     states[0].metrics[absl::StrCat("member{group=\"2\",node=\"", name,
                                    "\",role=\"voter\"}")] = 1;
   }
-  const ServiceStatus service = ServiceOf(nodes, states, spare);
+  const ServiceStatus service = ComputeServiceStatus(nodes, states, spare);
   EXPECT_EQ(service.voters, 3u);
-  EXPECT_EQ(service.serving, 2u);
-  EXPECT_TRUE(service.works);
+  EXPECT_EQ(service.serving_voters, 2u);
+  EXPECT_TRUE(service.available);
 }
 
 TEST_F(DeployPlan, RefusesToChangeTheReplicationModel) {
@@ -169,16 +171,17 @@ TEST_F(DeployPlan, RefusesToChangeTheReplicationModel) {
 
 TEST_F(DeployPlan, IncludesJoiningAndLeavingNodes) {
   Roster roster = FirstRoster(3);
-  ASSERT_FALSE(Begin({.adds = true, .removes = 2}, &roster));
+  ASSERT_FALSE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 2}, &roster));
   nodes = NodesOf(spec, settings, roster);
   EXPECT_EQ(nodes[3].folder, "/d/n4");
   EXPECT_EQ(nodes[0].options.members,
             "n1=127.0.0.1:7379 n2=127.0.0.1:7380 n3=127.0.0.1:7381 "
             "n4=127.0.0.1:7382");
   states.emplace_back();
-  EXPECT_EQ(
-      MakePlan(nodes, states, 1).steps,
-      (Steps{Step::kRestart, Step::kChange, Step::kRestart, Step::kChange}));
+  EXPECT_EQ(MakePlan(nodes, states, 1).steps,
+            (Steps{Step::kRestart, Step::kJoinOrLeave, Step::kRestart,
+                   Step::kJoinOrLeave}));
   EXPECT_FALSE(CheckAddresses(nodes));
   spec.peers = "127.0.0.1:6382";
   const std::optional<Refusal> taken =
@@ -198,37 +201,42 @@ void Finish(Roster* roster) {
 
 TEST(ClusterRoster, NodeIdsAreNeverReused) {
   Roster roster = FirstRoster(3);
-  ASSERT_FALSE(Begin({.adds = true}, &roster));
+  ASSERT_FALSE(BeginRosterChange({.adds_node = true}, &roster));
   EXPECT_EQ(roster.joining, 4u);
   Finish(&roster);
-  ASSERT_FALSE(Begin({.removes = 4}, &roster));
+  ASSERT_FALSE(BeginRosterChange({.node_to_remove = 4}, &roster));
   Finish(&roster);
   EXPECT_EQ(roster.nodes, (Numbers{1, 2, 3}));
   roster = *ReadRoster(RosterText(roster));
-  ASSERT_FALSE(Begin({.adds = true, .removes = 1}, &roster));
+  ASSERT_FALSE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 1}, &roster));
   EXPECT_EQ(roster.nodes, (Numbers{1, 2, 3, 5}));
   EXPECT_EQ(roster.Voters(), (Numbers{2, 3, 5}));
 }
 
 TEST(ClusterRoster, PendingChangeCanBeResumedAndBlocksOtherChanges) {
   Roster roster = FirstRoster(3);
-  ASSERT_FALSE(Begin({.adds = true, .removes = 1}, &roster));
+  ASSERT_FALSE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 1}, &roster));
   const Roster begun = roster;
-  EXPECT_FALSE(Begin({.adds = true, .removes = 1}, &roster));
+  EXPECT_FALSE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 1}, &roster));
   EXPECT_EQ(roster, begun);
-  EXPECT_EQ(CommandOf(roster, "f.toml"), "replace f.toml n1");
-  for (const Change& other :
-       {Change{.adds = true}, Change{.removes = 1}, Change{.removes = 4}}) {
-    EXPECT_TRUE(Begin(other, &roster));
+  EXPECT_EQ(ResumeCommand(roster, "f.toml"), "replace f.toml n1");
+  for (const RosterChange& other :
+       {RosterChange{.adds_node = true}, RosterChange{.node_to_remove = 1},
+        RosterChange{.node_to_remove = 4}}) {
+    EXPECT_TRUE(BeginRosterChange(other, &roster));
     EXPECT_EQ(roster, begun);
   }
 }
 
 TEST(ClusterRoster, PendingNodeAdditionCanBeCancelled) {
   Roster roster = FirstRoster(3);
-  ASSERT_FALSE(Begin({.adds = true}, &roster));
-  EXPECT_TRUE(Begin({.adds = true, .removes = 4}, &roster));
-  EXPECT_FALSE(Begin({.removes = 4}, &roster));
+  ASSERT_FALSE(BeginRosterChange({.adds_node = true}, &roster));
+  EXPECT_TRUE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 4}, &roster));
+  EXPECT_FALSE(BeginRosterChange({.node_to_remove = 4}, &roster));
   EXPECT_EQ(roster.Voters(), (Numbers{1, 2, 3}));
 }
 
@@ -241,8 +249,9 @@ TEST(DeployTimeouts, GrowWithTheElectionTimeout) {
 
 TEST(ClusterRoster, RejectsRemovingTheLastNodeOrAnUnknownNode) {
   Roster roster = FirstRoster(1);
-  EXPECT_TRUE(Begin({.removes = 1}, &roster));
-  EXPECT_TRUE(Begin({.adds = true, .removes = 7}, &roster));
+  EXPECT_TRUE(BeginRosterChange({.node_to_remove = 1}, &roster));
+  EXPECT_TRUE(
+      BeginRosterChange({.adds_node = true, .node_to_remove = 7}, &roster));
   EXPECT_EQ(roster, FirstRoster(1));
 }
 

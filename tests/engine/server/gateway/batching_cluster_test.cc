@@ -46,7 +46,7 @@ class OneTimer final : public env::Fibers {
 
 // What one connection has got.
 struct Result final : OperationSink {
-  void OnOperation(client::Completion& done) override {
+  void OnOperationDone(client::Completion& done) override {
     ++calls;
     op_outcome = done.op_outcome;
     found = done.reply.found;
@@ -112,7 +112,7 @@ TEST_F(ShortcutsTest, OnlyPutPipelinesAreMergedIntoASharedBatch) {
                         .op = cluster_.ReserveOpIds(1),
                         .key = key,
                         .value = std::string(300, 'v'),
-                        .blind = true});
+                        .is_blind_write = true});
   }
   txn::Batch adds;
   adds.ops = {{.kind = txn::Op::Kind::kAdd, .op = OpId{9}, .key = "n"}};

@@ -272,14 +272,14 @@ TEST_F(LongReply, IsStreamedWithBackpressure) {
     EXPECT_TRUE(client_.cluster.Step());
     EXPECT_EQ(client_.replies, expected);
     EXPECT_FALSE(client_.cluster.Step()) << "it must wait for the client";
-    client_.connection.OnRead();
+    client_.connection.OnRepliesDrained();
     expected += value + value;
   }
   EXPECT_TRUE(client_.cluster.Step());
   expected.resize(expected.size() - value.size());
   EXPECT_EQ(client_.replies, expected + "$-1\r\n");
   client_.reads = true;
-  client_.connection.OnRead();
+  client_.connection.OnRepliesDrained();
   EXPECT_EQ(client_.replies, expected + "$-1\r\n+PONG\r\n");
 }
 
@@ -490,7 +490,7 @@ TEST(ConsistencyLevels, AreSetPerConnection) {
   EXPECT_EQ(client.Ask({"LEVELS", "write", "k(2)", "READ", "Bounded(50ms)"}),
             "+OK\r\n");
   client.Ask({"GET", "k"});
-  EXPECT_EQ(client.cluster.read_level.bound, 50 * kMillisecond);
+  EXPECT_EQ(client.cluster.read_level.max_staleness, 50 * kMillisecond);
   client.Ask({"INCR", "k"});
   EXPECT_EQ(client.cluster.write_level.copies, 2u);
   client.Ask({"RENAME", "missing", "other"});  // a write reads new data
@@ -608,7 +608,7 @@ TEST(Transaction, QueuedCommandsCountAsConnectionMemory) {
   std::vector<std::string> words(1001, "a");
   words[0] = "EXISTS";
   client.Ask(words);
-  EXPECT_GT(client.connection.held_bytes(), 1000 * sizeof(txn::Op));
+  EXPECT_GT(client.connection.buffered_bytes(), 1000 * sizeof(txn::Op));
 }
 
 TEST(Transaction, RenameIsRetriedAfterAConcurrentWrite) {
@@ -668,7 +668,7 @@ TEST(Limits, CommandsWaitWhileTheClientReadsNothing) {
   EXPECT_EQ(client.replies, "+PONG\r\n");
   EXPECT_FALSE(client.closed);
   client.reads = true;
-  client.connection.OnRead();
+  client.connection.OnRepliesDrained();
   EXPECT_EQ(client.replies, "+PONG\r\n+PONG\r\n+PONG\r\n");
   EXPECT_TRUE(client.closed);
 }
@@ -682,7 +682,7 @@ TEST(Limits, NextCommandWaitsUntilTheClientReadsItsReplies) {
   EXPECT_GT(client.connection.waiting_bytes(), 0u);
   EXPECT_EQ(client.cluster.waiting(), 0u);
   client.reads = true;
-  client.connection.OnRead();
+  client.connection.OnRepliesDrained();
   EXPECT_EQ(client.cluster.waiting(), 1u);
   client.cluster.Step();  // a task is freed when its operation completes
 }
@@ -714,9 +714,9 @@ TEST(Limits, WatchedKeysCountAsMemoryOfTheConnection) {
   const std::string key(1000, 'k');
   client.Ask({"WATCH", key});
   client.Ask({"WATCH", key});
-  EXPECT_EQ(client.connection.held_bytes() / 1000, 1u);
+  EXPECT_EQ(client.connection.buffered_bytes() / 1000, 1u);
   client.Ask({"UNWATCH"});
-  EXPECT_LT(client.connection.held_bytes(), 1000u);
+  EXPECT_LT(client.connection.buffered_bytes(), 1000u);
 }
 
 TEST(Limits, GlobPatternLengthIsLimitedExceptForItsLiteralPrefix) {
@@ -748,7 +748,7 @@ TEST(Multi, AbortedTransactionStopsQueueingCommands) {
   client.Ask({"MULTI"});
   client.Ask({"NOSUCH"});
   for (int i = 0; i < 100; ++i) client.Ask({"ECHO", std::string(1000, 'x')});
-  EXPECT_LT(client.connection.held_bytes(), 10'000u);
+  EXPECT_LT(client.connection.buffered_bytes(), 10'000u);
   EXPECT_TRUE(absl::StartsWith(client.Ask({"EXEC"}), "-EXECABORT"));
 }
 

@@ -29,8 +29,8 @@ inline Users UsersWith(const StringMap<std::string>& rules) {
 
 class FakeAccounts final : public Accounts {
  public:
-  bool CheckNow(Login* login) override {
-    login->hash = login->password;
+  bool TryCheckImmediately(Login* login) override {
+    login->matched_hash = login->password;
     return !slow;
   }
   void Check(std::shared_ptr<Login>, Waiter* waiter) override {

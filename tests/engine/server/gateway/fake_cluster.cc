@@ -35,7 +35,7 @@ bool FakeCluster::Step(client::OpOutcome op_outcome) {
   completion.operation = operation;
   if (op_outcome == client::OpOutcome::kOk)
     Execute(operation, &completion.reply);
-  sink->OnOperation(completion);
+  sink->OnOperationDone(completion);
   return true;
 }
 
@@ -51,7 +51,7 @@ void FakeCluster::Execute(const client::Operation& operation,
     reply->found = held.value.has_value();
     reply->value = held.value.value_or("");
     reply->is_record = held.is_record;
-    reply->others = others;
+    reply->sibling_values = others;
   } else if (operation.kind == OpKind::kPut) {
     data[operation.key] = {operation.op, operation.value};
   } else if (operation.kind == OpKind::kDelete) {
@@ -83,19 +83,20 @@ txn::MultiReadResult FakeCluster::Read(const txn::MultiRead& read) const {
     if (result.items.size() == max_items) return result;
     const auto it = data.find(key);
     const bool found = it != data.end() && it->second.value.has_value();
-    result.items.push_back({.found = found,
-                            .tag = it != data.end() ? it->second.tag : OpId{},
-                            .value = found ? *it->second.value : "",
-                            .is_record = found && it->second.is_record,
-                            .expires = found ? it->second.expires : 0});
+    result.items.push_back(
+        {.found = found,
+         .tag = it != data.end() ? it->second.tag : OpId{},
+         .value = found ? *it->second.value : "",
+         .is_record = found && it->second.is_record,
+         .expires_at_ms = found ? it->second.expires_at_ms : 0});
   }
   if (!read.keys.empty()) return result;
   for (auto it = data.lower_bound(read.begin); it != data.end(); ++it) {
     if (!read.end.empty() && it->first >= read.end) break;
     if (!it->second.value.has_value()) continue;
     if (result.items.size() == std::min<std::size_t>(read.limit, max_items)) {
-      result.more = true;
-      result.next = it->first;
+      result.has_more = true;
+      result.next_key = it->first;
       break;
     }
     result.items.push_back({.key = it->first,
@@ -118,7 +119,7 @@ query::PageResult FakeCluster::Read(const query::Page& page) const {
   }
   query::PageScan scan(page);
   for (const query::Item& item : wanted) {
-    if (!scan.Take(item)) break;
+    if (!scan.AddItem(item)) break;
   }
   return scan.Finish();
 }

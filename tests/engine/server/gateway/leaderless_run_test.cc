@@ -100,7 +100,7 @@ TEST(LeaderlessGateway, UnsupportedCommandsAreRejectedByName) {
 
 TEST(LeaderlessGateway, IncrIsSupportedWithMergeableCounters) {
   GatewayOptions options = Leaderless();
-  options.merges = true;
+  options.merges_counters = true;
   FakeClient client(options);
   EXPECT_EQ(client.Ask({"INCR", "n"}), ":1\r\n");
   EXPECT_EQ(client.Ask({"DECRBY", "n", "5"}), ":-4\r\n");

@@ -61,7 +61,7 @@ TEST(Scan, KeysCommandStreamsLargeResultsInSmallChunks) {
     ASSERT_LE(client.replies.size(), 16 << 10);
     ASSERT_LT(parts, kKeys);
     client.replies.clear();
-    client.connection.OnRead();
+    client.connection.OnRepliesDrained();
     replies += client.replies;
   }
   EXPECT_EQ(replies, all);
@@ -72,7 +72,7 @@ TEST(Scan, KeysCommandStreamsLargeResultsInSmallChunks) {
 
 TEST(Scan, KeysCommandFailsAboveTheMemoryLimit) {
   GatewayOptions options;
-  options.limits.listed_bytes = 1 << 20;
+  options.limits.keys_reply_bytes = 1 << 20;
   FakeClient client(options);
   for (int i = 0; i < 1024; ++i) {
     client.cluster.data[absl::StrCat(1000 + i, std::string(1020, 'x'))].value =
@@ -97,14 +97,14 @@ TEST(Scan, CursorsAreReusableAndUnknownCursorsAreRejected) {
 
 TEST(Scan, OneClientCannotEvictTheCursorsOfAnother) {
   Cursors cursors{env::Env()};
-  const std::uint64_t slow = cursors.Keep(1, "a");
+  const std::uint64_t slow = cursors.Create(1, "a");
   const std::string key(4000, 'k');
-  const std::uint64_t first = cursors.Keep(2, key);
+  const std::uint64_t first = cursors.Create(2, key);
   std::uint64_t last = 0;
   for (std::size_t bytes = 0; bytes < Cursors::kMaxBytes; bytes += key.size()) {
-    last = cursors.Keep(2, key);
+    last = cursors.Create(2, key);
   }
-  const std::uint64_t late = cursors.Keep(3, key);
+  const std::uint64_t late = cursors.Create(3, key);
   EXPECT_EQ(cursors.Find(first), nullptr);
   for (const std::uint64_t cursor : {slow, last, late}) {
     EXPECT_NE(cursors.Find(cursor), nullptr);
@@ -119,8 +119,8 @@ TEST(Scan, NodesThatStartTogetherHaveDifferentCursors) {
   Gateway one({}, &env, nullptr, nullptr);
   env.entropy = ~std::uint64_t{0};
   Gateway other({}, &env, nullptr, nullptr);
-  EXPECT_LT(other.cursors.Keep(1, "z"), std::uint64_t{1} << 53);
-  EXPECT_EQ(other.cursors.Find(one.cursors.Keep(1, "a")), nullptr);
+  EXPECT_LT(other.cursors.Create(1, "z"), std::uint64_t{1} << 53);
+  EXPECT_EQ(other.cursors.Find(one.cursors.Create(1, "a")), nullptr);
 }
 
 }  // namespace

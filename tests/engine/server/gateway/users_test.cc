@@ -150,7 +150,7 @@ TEST(Users, RevokingPermissionsAbortsAnOpenTransaction) {
   for (const bool writes : {true, false}) {
     client.Ask({"MULTI"});
     client.Ask({"SET", "k", "v"});
-    client.options().users["bob"].permissions.writes = writes;
+    client.options().users["bob"].permissions.can_write = writes;
     client.connection.OnUsersChanged();
     EXPECT_TRUE(
         absl::StartsWith(client.Ask({"EXEC"}), writes ? "*1" : "-EXECABORT"));

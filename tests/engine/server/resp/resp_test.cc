@@ -46,7 +46,7 @@ TEST(RespParser, LargeBufferIsFreedWithoutWaitingForMoreInput) {
   const std::size_t before = allocated();
   Parser parser;
   parser.Feed(std::string(4 << 20, '\n') + "*2\r\n$3\r\nGET\r\n$1\r\n");
-  EXPECT_EQ(parser.Next(), Parser::Result::kMore);
+  EXPECT_EQ(parser.Next(), Parser::Result::kIncomplete);
   EXPECT_LT(allocated(), before + (1 << 20));
   parser.Feed("k\r\n");
   ASSERT_EQ(parser.Next(), Parser::Result::kCommand);
@@ -80,14 +80,14 @@ TEST(RespParser, OversizedCommandIsSkippedWithoutBuffering) {
     std::size_t most = 0;
     for (std::size_t at = 0; at < bytes.size(); at += piece) {
       parser.Feed(Slice(bytes).substr(at, piece));
-      for (auto next = parser.Next(); next != Parser::Result::kMore;
+      for (auto next = parser.Next(); next != Parser::Result::kIncomplete;
            next = parser.Next()) {
         ASSERT_NE(next, Parser::Result::kError);
         found.push_back(next == Parser::Result::kCommand
                             ? std::string(parser[0])
                             : parser.error());
       }
-      most = std::max(most, parser.buffered());
+      most = std::max(most, parser.buffered_bytes());
     }
     const std::string refused = "value of 3000 bytes: at most 2000";
     EXPECT_EQ(found, (std::vector<std::string>{
@@ -100,7 +100,7 @@ TEST(RespParser, OversizedCommandIsSkippedWithoutBuffering) {
 TEST(RespParser, ArgumentLimitAppliesToInlineCommands) {
   for (const bool skips : {true, false}) {
     Parser parser;
-    parser.set_limits({.arguments = 3, .skips = skips});
+    parser.set_limits({.arguments = 3, .skip_oversized = skips});
     parser.Feed("DEL a b c\r\nDEL a b\r\n");
     using enum Parser::Result;
     EXPECT_EQ(parser.Next(), skips ? kTooLarge : kError);
@@ -158,7 +158,7 @@ TEST(RespReply, RoundTripsAndWaitsForIncompleteInput) {
     out.Null();
     out.Map(1);
     out.Integer(-7);
-    out.Text("text");
+    out.VerbatimString("text");
     out.Error("ERR no");
     Reply reply;
     Slice rest = bytes;

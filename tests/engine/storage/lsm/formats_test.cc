@@ -38,7 +38,7 @@ std::string BlockOf(const Entries& entries) {
 }
 
 TEST(LsmBlock, EntriesRoundTrip) {
-  RandomStream random(1, Purpose("test.block"));
+  RandomStream random(1, PurposeId("test.block"));
   for (const std::size_t count : {1u, 15u, 16u, 17u, 200u}) {
     const Entries entries = RandomEntries(&random, count);
     const std::string block = BlockOf(entries);
@@ -60,7 +60,7 @@ TEST(LsmBlock, EntriesRoundTrip) {
 }
 
 TEST(LsmBlock, FindsKeysAndTheirSuccessors) {
-  RandomStream random(2, Purpose("test.block"));
+  RandomStream random(2, PurposeId("test.block"));
   const Entries entries = RandomEntries(&random, 150);
   const std::string block = BlockOf(entries);
   Entries wanted = RandomEntries(&random, 300);
@@ -68,15 +68,16 @@ TEST(LsmBlock, FindsKeysAndTheirSuccessors) {
   BlockCursor cursor;
   cursor.Reset(block);
   for (const auto& [key, unused] : wanted) {
-    Found found;
+    KeyLookupResult found;
     Slice value;
     ASSERT_TRUE(FindInBlock(block, key, &found, &value));
     const auto it = entries.find(key);
-    const Found expected = it == entries.end() ? Found::kNothing
-                           : it->second == "-" ? Found::kDeleted
-                                               : Found::kValue;
+    const KeyLookupResult expected =
+        it == entries.end() ? KeyLookupResult::kNotFound
+        : it->second == "-" ? KeyLookupResult::kDeleted
+                            : KeyLookupResult::kValue;
     ASSERT_EQ(found, expected);
-    if (found == Found::kValue) {
+    if (found == KeyLookupResult::kValue) {
       ASSERT_EQ(value, it->second);
     }
     cursor.Seek(key);
@@ -89,14 +90,14 @@ TEST(LsmBlock, FindsKeysAndTheirSuccessors) {
 }
 
 TEST(LsmBlock, CorruptInputNeverCrashes) {
-  RandomStream random(3, Purpose("test.block"));
+  RandomStream random(3, PurposeId("test.block"));
   const std::string sound = BlockOf(RandomEntries(&random, 40));
   for (int round = 0; round < 3000; ++round) {
     std::string block = sound.substr(0, 1 + random.Below(sound.size()));
     for (int i = 0; i < 3; ++i) {
       block[random.Below(block.size())] = static_cast<char>(random.Below(256));
     }
-    Found found;
+    KeyLookupResult found;
     Slice value;
     FindInBlock(block, "common/prefix/", &found, &value);
     BlockCursor cursor;
@@ -129,22 +130,22 @@ TEST(LsmSection, ChecksumCoversContentsFileNumberAndOffset) {
     EXPECT_EQ(section.size() < 100, compressed);
     EXPECT_TRUE(CheckSection(7, 4096, section).ok());
     std::string buffer;
-    EXPECT_EQ(*OpenSection(7, 4096, section, &zstd, &buffer), contents);
+    EXPECT_EQ(*DecodeSection(7, 4096, section, &zstd, &buffer), contents);
     EXPECT_TRUE(absl::IsDataLoss(
-        OpenSection(7, 8192, section, &zstd, &buffer).status()));
+        DecodeSection(7, 8192, section, &zstd, &buffer).status()));
     EXPECT_TRUE(absl::IsDataLoss(
-        OpenSection(8, 4096, section, &zstd, &buffer).status()));
+        DecodeSection(8, 4096, section, &zstd, &buffer).status()));
     for (std::size_t i = 0; i < section.size(); ++i) {
       std::string corrupt = section;
       corrupt[i] = static_cast<char>(corrupt[i] ^ 4);
       ASSERT_FALSE(CheckSection(7, 4096, corrupt).ok()) << i;
-      ASSERT_FALSE(OpenSection(7, 4096, corrupt, &zstd, &buffer).ok()) << i;
+      ASSERT_FALSE(DecodeSection(7, 4096, corrupt, &zstd, &buffer).ok()) << i;
     }
   }
 }
 
 TEST(LsmFooter, RoundTripsAndDetectsCorruption) {
-  const Footer footer{.number = 3,
+  const Footer footer{.table_number = 3,
                       .entries = 9,
                       .filter_bytes = 100,
                       .ranges_bytes = 0,
@@ -157,7 +158,7 @@ TEST(LsmFooter, RoundTripsAndDetectsCorruption) {
 }
 
 TEST(BlockIndex, FindsTheLastSeparatorAtOrBeforeAKey) {
-  RandomStream random(4, Purpose("test.block_index"));
+  RandomStream random(4, PurposeId("test.block_index"));
   for (const std::size_t count : {1u, 2u, 60u}) {
     std::vector<std::string> separators;
     for (const auto& [key, unused] : RandomEntries(&random, count)) {

@@ -50,7 +50,7 @@ TEST(LsmEngine, DataStaysCorrectWhenReopenedWithDifferentOptions) {
   };
   FakeDisk disk;
   Model model;
-  RandomStream random(1, Purpose("test.lsm_options"));
+  RandomStream random(1, PurposeId("test.lsm_options"));
   std::uint64_t seq = 0;
   for (int round = 0; round < 2; ++round) {
     for (const auto& vary : variants) {
@@ -443,7 +443,7 @@ TEST(LsmEngine, AJournalLargerThanMemoryIsReplayedInParts) {
   for (int boots = 0; boots < 3; ++boots) {
     EngineBoot boot(&disk, options);
     ASSERT_TRUE(boot.opened()) << boot.status();
-    EXPECT_EQ(boot.report().recovered, Seq(300));
+    EXPECT_EQ(boot.report().recovered_sequence, Seq(300));
     EXPECT_EQ(boot.Contents(), model);
     if (boots == 0) {
       EXPECT_GT(MarksOf(&boot, Mark::kLsmFlushed), 2u);

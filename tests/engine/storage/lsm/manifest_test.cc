@@ -10,20 +10,20 @@ namespace wringer::storage::lsm {
 namespace {
 
 Edit EditOf(std::uint64_t sequence) {
-  Edit edit{.base = {.generation = 1,
-                     .sequence = SequenceNumber{sequence},
-                     .wal = wal::WalId{77}},
-            .next_number = sequence + 10};
-  edit.removed = {sequence};
-  edit.added.push_back({.level = 2,
-                        .run = 4,
-                        .meta = {.number = sequence + 1,
-                                 .bytes = 1000,
-                                 .entries = 10,
-                                 .deletions = sequence % 2 * 3,
-                                 .has_ranges = true,
-                                 .begin = "a",
-                                 .end = "b"}});
+  Edit edit{.journal_base = {.generation = 1,
+                             .sequence = SequenceNumber{sequence},
+                             .wal_id = wal::WalId{77}},
+            .next_table_number = sequence + 10};
+  edit.removed_tables = {sequence};
+  edit.added_tables.push_back({.level = 2,
+                               .run = 4,
+                               .meta = {.number = sequence + 1,
+                                        .bytes = 1000,
+                                        .entries = 10,
+                                        .deletions = sequence % 2 * 3,
+                                        .has_range_deletes = true,
+                                        .begin = "a",
+                                        .end = "b"}});
   return edit;
 }
 
@@ -53,10 +53,10 @@ TEST_F(ManifestTest, ReadsBackEveryEdit) {
   EXPECT_EQ(contents->torn_bytes, 0u);
   ASSERT_EQ(contents->edits.size(), 3u);
   const Edit& last = contents->edits.back();
-  EXPECT_EQ(last.base.sequence, SequenceNumber{3});
-  EXPECT_EQ(last.base.wal, wal::WalId{77});
-  EXPECT_EQ(last.removed, EditOf(3).removed);
-  EXPECT_EQ(last.added, EditOf(3).added);
+  EXPECT_EQ(last.journal_base.sequence, SequenceNumber{3});
+  EXPECT_EQ(last.journal_base.wal_id, wal::WalId{77});
+  EXPECT_EQ(last.removed_tables, EditOf(3).removed_tables);
+  EXPECT_EQ(last.added_tables, EditOf(3).added_tables);
 }
 
 TEST_F(ManifestTest, CorruptionIsDataLossUnlessInAnUnsealedTail) {

@@ -36,7 +36,7 @@ Model Walk(const std::shared_ptr<MemTable>& table, Ordinal at) {
 TEST(MemTable, EveryHistoricalVersionStaysReadable) {
   const auto table = std::make_shared<MemTable>(1000);
   EXPECT_TRUE(table->empty());
-  RandomStream random(1, Purpose("test.memtable"));
+  RandomStream random(1, PurposeId("test.memtable"));
   std::vector<Model> history(1);
   WriteBatch batch;
   Ordinal last;
@@ -72,10 +72,11 @@ TEST(MemTable, EveryHistoricalVersionStaysReadable) {
     ASSERT_EQ(Walk(table, Ordinal{i}), history[i]) << i;
     const std::string key = RandomKey(&random);
     Slice value;
-    const Found found = table->Get(key, Hash64(key), Ordinal{i}, &value);
+    const KeyLookupResult found =
+        table->Get(key, Hash64(key), Ordinal{i}, &value);
     const auto it = history[i].find(key);
-    ASSERT_EQ(found == Found::kValue, it != history[i].end()) << i;
-    if (found == Found::kValue) {
+    ASSERT_EQ(found == KeyLookupResult::kValue, it != history[i].end()) << i;
+    if (found == KeyLookupResult::kValue) {
       EXPECT_EQ(value, it->second);
     }
   }
@@ -86,7 +87,7 @@ TEST(MemTable, EveryHistoricalVersionStaysReadable) {
 // after many.
 TEST(MemTable, ReadersBetweenWritesSeeAllKeysInOrder) {
   const auto table = std::make_shared<MemTable>(1000);
-  RandomStream random(3, Purpose("test.memtable"));
+  RandomStream random(3, PurposeId("test.memtable"));
   Model model;
   Ordinal last;
   for (const int writes : {1, 3000, 1, 20, 70'000, 5, 500}) {
@@ -105,10 +106,12 @@ TEST(MemTable, ReadersBetweenWritesSeeAllKeysInOrder) {
     table->Apply(batch.writes(), &last);
     const std::string& key = batch.writes().front().key;
     Slice value;
-    ASSERT_EQ(table->Get(key, Hash64(key), last, &value), Found::kValue);
+    ASSERT_EQ(table->Get(key, Hash64(key), last, &value),
+              KeyLookupResult::kValue);
     EXPECT_EQ(value, model[key]);
-    EXPECT_EQ(table->Get(key, Hash64(key), then, &value) == Found::kValue,
-              before.contains(key));
+    EXPECT_EQ(
+        table->Get(key, Hash64(key), then, &value) == KeyLookupResult::kValue,
+        before.contains(key));
     ASSERT_EQ(Walk(table, then), before);
     ASSERT_EQ(Walk(table, last), model);
   }
@@ -122,7 +125,8 @@ TEST(MemTable, PointLookupFindsAnOldVersionWithoutAPriorScan) {
   Ordinal last;
   table.Apply(batch.writes(), &last);
   Slice value;
-  ASSERT_EQ(table.Get("k", Hash64("k"), Ordinal{1}, &value), Found::kValue);
+  ASSERT_EQ(table.Get("k", Hash64("k"), Ordinal{1}, &value),
+            KeyLookupResult::kValue);
   EXPECT_EQ(value, "old");
 }
 
@@ -142,7 +146,7 @@ TEST(MemTable, SeekFindsTheFirstKeyAtOrAfterTheTarget) {
 }
 
 TEST(KeyRanges, ContainTheUnionOfAllAddedRanges) {
-  RandomStream random(2, Purpose("test.key_ranges"));
+  RandomStream random(2, PurposeId("test.key_ranges"));
   for (int round = 0; round < 50; ++round) {
     KeyRanges ranges;
     std::vector<bool> deleted(26);

@@ -92,14 +92,14 @@ TEST_F(LsmTablesTest, SortedRunIsReadWithinTheCacheBudget) {
     const std::string key = KeyOf(i);
     const std::size_t at = run->Find(key);
     if (at == run->tables.size()) continue;
-    Found found;
+    KeyLookupResult found;
     Slice value;
     BlockPin pin;
     ASSERT_TRUE(
         run->tables[at]->Get(key, Hash64(key), &found, &value, &pin).ok());
-    ASSERT_EQ(found, i % 2 == 1    ? Found::kNothing
-                     : i % 10 == 0 ? Found::kDeleted
-                                   : Found::kValue);
+    ASSERT_EQ(found, i % 2 == 1    ? KeyLookupResult::kNotFound
+                     : i % 10 == 0 ? KeyLookupResult::kDeleted
+                                   : KeyLookupResult::kValue);
   }
   EXPECT_LE(space_->cache.bytes(), space_->options.cache_bytes + 1000);
   EXPECT_GT(space_->cache.hits, 0u);
@@ -126,7 +126,7 @@ TEST_F(LsmTablesTest, RangeDeletesAreSplitAmongTheTablesOfARun) {
   KeyRanges all;
   for (std::size_t i = 0; i < run->tables.size(); ++i) {
     ASSERT_TRUE(run->tables[i]->Open().ok());
-    all.AddAll(run->tables[i]->ranges());
+    all.AddAll(run->tables[i]->deleted_ranges());
     if (i == 0) continue;
     EXPECT_LE(run->tables[i - 1]->meta().end, run->tables[i]->meta().begin);
   }
@@ -137,11 +137,11 @@ TEST_F(LsmTablesTest, RangeDeletesAreSplitAmongTheTablesOfARun) {
 TEST_F(LsmTablesTest, ObsoleteFilesAreKeptUntilTheLastReaderCloses) {
   RunRef run = Write(1, {{"a", "1"}});
   const std::uint64_t number = run->tables[0]->meta().number;
-  run->tables[0]->Retire();
+  run->tables[0]->MarkObsolete();
   EXPECT_EQ(Merged({run}).size(), 1u);
-  EXPECT_TRUE(space_->obsolete.empty());
+  EXPECT_TRUE(space_->obsolete_tables.empty());
   run.reset();
-  EXPECT_EQ(space_->obsolete, std::set<std::uint64_t>{number});
+  EXPECT_EQ(space_->obsolete_tables, std::set<std::uint64_t>{number});
 }
 
 // Standard libraries destroy the elements of a vector in different orders.
@@ -156,15 +156,15 @@ TEST_F(LsmTablesTest, CacheStateIsIndependentOfTableReleaseOrder) {
     for (int i = 0; i < 2; ++i) Merged({run});  // fills the cache
     Tables released = run->Overlapping(KeyOf(0), KeyOf(200));
     run = MakeRun(2, run->Overlapping(KeyOf(200), KeyOf(400)));
-    for (const auto& table : released) table->Retire();
+    for (const auto& table : released) table->MarkObsolete();
     if (backwards) std::reverse(released.begin(), released.end());
     for (auto& table : released) table.reset();
-    std::vector<std::uint64_t> seen(space_->obsolete.begin(),
-                                    space_->obsolete.end());
+    std::vector<std::uint64_t> seen(space_->obsolete_tables.begin(),
+                                    space_->obsolete_tables.end());
     for (std::uint64_t i = 200; i < 400; i += 7) {
       BlockPin pin;
       Slice value;
-      Found found;
+      KeyLookupResult found;
       const std::string key = KeyOf(i);
       EXPECT_TRUE(run->tables[run->Find(key)]
                       ->Get(key, Hash64(key), &found, &value, &pin)
@@ -189,7 +189,7 @@ TEST_F(LsmTablesTest, TombstonesAreDroppedIfNoOlderTableCoversTheKey) {
   ASSERT_EQ(written->size(), 1u);
   EXPECT_EQ(written->front().begin, "k");
   EXPECT_EQ(written->front().entries, 1u);
-  EXPECT_FALSE(written->front().has_ranges);
+  EXPECT_FALSE(written->front().has_range_deletes);
 }
 
 TEST_F(LsmTablesTest, LeveledCompactionMovesNonOverlappingTables) {
@@ -201,12 +201,12 @@ TEST_F(LsmTablesTest, LeveledCompactionMovesNonOverlappingTables) {
   }
   auto plan = PickCompaction(tables, options);
   ASSERT_TRUE(plan.has_value());
-  EXPECT_TRUE(plan->move);
+  EXPECT_TRUE(plan->is_trivial_move);
   EXPECT_EQ(plan->inputs[0]->number, 1u) << "the oldest run";
   EXPECT_EQ(plan->output_level, 1u);
   tables.levels[1] = {Write(9, {{KeyOf(0), "v"}, {KeyOf(7), "v"}})};
   plan = PickCompaction(tables, options);
-  EXPECT_FALSE(plan->move);
+  EXPECT_FALSE(plan->is_trivial_move);
   EXPECT_EQ(plan->inputs.size(), 5u);
   EXPECT_EQ(plan->output_run, 9u);
 }
@@ -226,7 +226,7 @@ TEST_F(LsmTablesTest, TablesWithManyTombstonesTriggerCompaction) {
       auto plan = PickCompaction(tables, options);
       ASSERT_TRUE(plan.has_value());
       if (level > 0) {
-        EXPECT_FALSE(plan->move) << "they hide nothing";
+        EXPECT_FALSE(plan->is_trivial_move) << "they hide nothing";
         EXPECT_EQ(plan->output_level, level);
       }
       tables.levels[3] = {Write(1, data)};
@@ -254,7 +254,7 @@ TEST_F(LsmTablesTest, TieredCompactionMergesAWholeLevelIntoANewRun) {
   EXPECT_EQ(plan->inputs.size(), 3u);
   EXPECT_EQ(plan->output_level, 3u);
   EXPECT_EQ(plan->output_run, 0u);
-  EXPECT_EQ(plan->older.size(), 1u);
+  EXPECT_EQ(plan->older_runs.size(), 1u);
   // Leveled compaction first makes one run of each level again.
   const auto leveled = PickCompaction(tables, TinyOptions());
   ASSERT_TRUE(leveled.has_value());

@@ -62,7 +62,7 @@ class Fuzzed {
                   .scenario.value()) {}
 
   const sim::Scenario& base() const { return base_; }
-  sim::Probes NewProbes() const { return {&base_, {.on = true}}; }
+  sim::Probes NewProbes() const { return {&base_, {.enabled = true}}; }
 
  private:
   const Simulation::Parts parts_;
@@ -82,8 +82,8 @@ Simulation::Parts Servers(std::uint32_t count, Simulation::Body body) {
 sim::RunRecord RunSeed(sim::Probes* probes, std::uint64_t seed) {
   const sim::Scenario run = probes->Generate(seed).scenario.value();
   sim::RunRecord record =
-      sim::RunAndJudge({.scenario = run, .seed = seed, .replay = ""});
-  probes->Learn(seed, record);
+      sim::RunAndJudge({.scenario = run, .seed = seed, .replay_command = ""});
+  probes->RecordReachedSites(seed, record);
   return record;
 }
 
@@ -147,7 +147,7 @@ TEST(ProbeRuns, EveryGeneratedScenarioRoundTrips) {
       sim::Scenario drawn =
           sim::SystemOf(fuzzed.base())
               .DrawSwarm(fixed, seed,
-                         {.beyond = seed % 2 == 0, .sites = &sites})
+                         {.beyond_tolerance = seed % 2 == 0, .sites = &sites})
               .scenario;
       const sim::ParseResult read =
           sim::ParseScenario(sim::DumpScenario(drawn), "dump");
@@ -192,7 +192,7 @@ TEST(Starvation, WarnsIfSystemWasDownForMostOfTheRun) {
                             "', do = 'crash', node = 'n1', for = '1900ms', "
                             "optional = true }]");
     return sim::RunAndJudge(
-               {.scenario = fuzzed.base(), .seed = 1, .replay = ""})
+               {.scenario = fuzzed.base(), .seed = 1, .replay_command = ""})
         .caveats;
   };
   EXPECT_EQ(caveats("50ms"), std::vector<std::string>{sim::kStarvedText});

@@ -136,7 +136,7 @@ TEST(MaelstromProtocol, ValidatesResponseShapeForEachWorkload) {
 TEST(MaelstromProtocol, BuildsTopologiesAndMapsNodeNames) {
   Scenario scenario;
   scenario.cluster.nodes = 5;
-  Exercise& exercise = scenario.own.As<Exercise>();
+  Exercise& exercise = scenario.system_data.As<Exercise>();
   SetNodeNames({"n0", "n1", "n2", "n3", "n4"});
   const auto neighbours = [&](Topology topology, Slice node) {
     exercise.topology = topology;

@@ -150,7 +150,8 @@ TEST_F(RaftReport, FirstDeliveredRetryIsNotTreatedAsADuplicate) {
   const MessageIndex lost = Post("n1", "n3", append);
   const MessageIndex arrived = Send("n1", "n3", append);
   const MessageIndex again = Send("n1", "n3", append);
-  const std::vector<bool> routine = Explain(history_, messages_.size()).routine;
+  const std::vector<bool> routine =
+      Explain(history_, messages_.size()).is_routine_message;
   EXPECT_TRUE(routine[lost]);
   EXPECT_FALSE(routine[arrived]);
   EXPECT_TRUE(routine[again]);
@@ -214,7 +215,7 @@ TEST_F(RaftReport, FlagsVoteForCandidateWithShorterLog) {
   ExpectFirst(kVoteUpToDate, "n2", request, "own log has entry 2 of term 1");
   EXPECT_PRED2(Mentions, Text(),
                "n2 received `ask` (term 2, last entry 1 of term 1) from n3");
-  EXPECT_EQ(Explain(history_, messages_.size()).marked,
+  EXPECT_EQ(Explain(history_, messages_.size()).marked_messages,
             (std::vector{request, request + 1}));
 }
 
@@ -338,7 +339,8 @@ TEST_F(RaftReport, MarksHeartbeatsAndClientRejectionsAsRoutine) {
   Send("c1", "n3", "'type':'read','msg_id':1");
   Send("n3", "c1", "'type':'error','code':11,'in_reply_to':1");
   Send("n1", "n2", Append(1, {1, 2}, {1}));
-  const std::vector<bool> all = Explain(history_, messages_.size()).routine;
+  const std::vector<bool> all =
+      Explain(history_, messages_.size()).is_routine_message;
   EXPECT_EQ(
       std::vector<bool>(all.begin() + std::ptrdiff_t(first) - 1, all.end()),
       (std::vector{false, true, true, true, true, false}));
@@ -395,7 +397,7 @@ TEST_F(RaftReport, FlagsFollowerThatLostAnAcknowledgedEntry) {
   Send("n1", "n2", Append(1, {1, 2}, {}));
   Send("n2", "n1", Reply("ack", 1, /*ok=*/false));
   ExpectFirst(kKeepEntries, "n2", stored, "refuses a request that follows");
-  EXPECT_TRUE(Result().last.at("n2").log.size() < 2);
+  EXPECT_TRUE(Result().final_state.at("n2").log.size() < 2);
 }
 
 TEST_F(RaftReport, FlagsLeaderOverwritingItsOwnEntry) {
@@ -488,13 +490,15 @@ TEST_F(RaftReport, DiagramMarksTheCauseAndEndsAtTheViolation) {
   const MessageIndex heartbeat = Replicate("n1", "n2", 1, {1, 2}, {});
   const std::int64_t before = now_;
   const MessageIndex request = Elect("n3", "n2", 2, {1, 1});
-  const ReportSequence whole = SequenceOf(history_, nullptr, std::nullopt);
+  const ReportSequence whole =
+      BuildMessageSequence(history_, nullptr, std::nullopt);
   EXPECT_EQ(whole.sections.at(0).title, "Raft: first incorrect step");
-  EXPECT_TRUE(whole.rows.at(request).marked);
-  EXPECT_TRUE(whole.rows.at(heartbeat).routine);
-  EXPECT_FALSE(whole.rows.at(heartbeat).marked);
-  EXPECT_EQ(SequenceOf(history_, nullptr, before).sections.at(0).title,
-            "Raft: no incorrect step found");
+  EXPECT_TRUE(whole.rows.at(request).in_proof);
+  EXPECT_TRUE(whole.rows.at(heartbeat).is_routine);
+  EXPECT_FALSE(whole.rows.at(heartbeat).in_proof);
+  EXPECT_EQ(
+      BuildMessageSequence(history_, nullptr, before).sections.at(0).title,
+      "Raft: no incorrect step found");
 }
 
 TEST_F(RaftReport, FlagsVoteForLongerLogWithOlderLastTerm) {

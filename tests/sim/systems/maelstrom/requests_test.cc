@@ -15,12 +15,12 @@ Scenario LoadOf(Workload workload) {
   scenario.cluster.nodes = 3;
   scenario.workload.clients = 6;
   scenario.workload.keys.count = 4;
-  scenario.own.As<Exercise>().workload = workload;
+  scenario.system_data.As<Exercise>().workload = workload;
   return scenario;
 }
 
 Json Made(const RequestBuilder& maker, const ScriptedOp& op) {
-  return JsonOf("{" + maker.Members(op) + "}");
+  return JsonOf("{" + maker.BodyMembers(op) + "}");
 }
 
 constexpr std::size_t kLoadRequests = 1000;
@@ -29,13 +29,13 @@ constexpr std::size_t kLoadRequests = 1000;
 std::vector<Json> AllRequests(const Scenario& scenario,
                               std::size_t after_load = 0) {
   RequestBuilder maker(&scenario);
-  Generator generator({MixOf(ExerciseOf(scenario).workload)},
-                      scenario.workload.keys.count);
+  OperationGenerator generator({MixOf(ExerciseOf(scenario).workload)},
+                               scenario.workload.keys.count);
   RandomStream random(1);
   std::vector<Json> requests;
   for (std::size_t id = 1; id <= kLoadRequests + after_load; ++id) {
-    ScriptedOp op = maker.Complete(generator.Next(&random).kind,
-                                   id > kLoadRequests, &generator, &random);
+    ScriptedOp op = maker.DrawOperation(
+        generator.Next(&random).kind, id > kLoadRequests, &generator, &random);
     op.id = id;
     requests.push_back(Made(maker, op));
   }
@@ -127,7 +127,7 @@ TEST(MaelstromRequests, ACasExpectsTheLastValueSeen) {
   const ScriptedOp read{.id = 1, .kind = ScriptKind::kGet};
   const ScriptedOp cas{.id = 2, .kind = ScriptKind::kCas};
   maker.OnReply(read, Made(maker, read), JsonOf(R"({"value":7})"));
-  EXPECT_EQ(maker.Members(cas), R"("type":"cas","key":0,"from":7,"to":2)");
+  EXPECT_EQ(maker.BodyMembers(cas), R"("type":"cas","key":0,"from":7,"to":2)");
   maker.OnReply(cas, Made(maker, cas), JsonOf("{}"));
   EXPECT_EQ(IntegerMember(Made(maker, cas), "from"), 2);
 }
@@ -151,7 +151,7 @@ TEST(MaelstromRequests, KafkaConsumerResumesFromItsLastOffset) {
   EXPECT_FALSE(learn(ScriptKind::kGet, R"({"msgs":{}})"));
   learn(ScriptKind::kScan, R"({"offsets":{"0":3}})");
   EXPECT_EQ(offsets(ScriptKind::kGet, 1), R"({"0":3})");
-  maker.Rewind();
+  maker.RewindConsumers();
   EXPECT_EQ(offsets(ScriptKind::kGet, 1), R"({"0":0})");
 }
 

@@ -46,8 +46,8 @@ TEST(SequenceFigure, ArrowEndsAtTheRowOfItsArrivalTime) {
 
 TEST(SequenceFigure, RowFilterKeepsFaultsAndHighlightedRows) {
   const std::string html = SequenceFigure(
-      {"n1", "n2"}, {{.to = 1, .arrivals_ns = {1}, .routine = true},
-                     {.to = 1, .marked = true},
+      {"n1", "n2"}, {{.to = 1, .arrivals_ns = {1}, .is_routine = true},
+                     {.to = 1, .in_proof = true},
                      {.kind = SequenceRow::kFault},
                      {.kind = SequenceRow::kLog, .at_ns = 2}});
   EXPECT_EQ(Occurrences(html, "<g data-row=\"routine\">"), 1u);
@@ -59,8 +59,9 @@ TEST(SequenceFigure, RowFilterKeepsFaultsAndHighlightedRows) {
 
 TEST(SequenceFigure, EscapesHtmlInProgramOutput) {
   const std::string html = SequenceFigure(
-      {"<b>"}, {{.kind = SequenceRow::kLog, .text = "<script>", .marked = true},
-                {.kind = SequenceRow::kFault, .text = "crash"}});
+      {"<b>"},
+      {{.kind = SequenceRow::kLog, .text = "<script>", .in_proof = true},
+       {.kind = SequenceRow::kFault, .text = "crash"}});
   EXPECT_FALSE(absl::StrContains(html, "<script>"));
   EXPECT_FALSE(absl::StrContains(html, "<b>"));
   EXPECT_EQ(Occurrences(html, "class=\"band\""), 1u);

@@ -25,7 +25,7 @@ std::vector<GuestSpec> GroupsOf(const ComposeScenario& converted) {
   const ParseResult parsed = ParseScenario(converted.toml, "compose.toml");
   EXPECT_TRUE(parsed.diagnostics.empty())
       << parsed.diagnostics.front().message << converted.toml;
-  return Programs(parsed.scenario.value()).guests;
+  return ProgramsSpecOf(parsed.scenario.value()).guests;
 }
 
 TEST(ComposeImport, ConvertsServiceSettings) {
@@ -241,7 +241,7 @@ TEST(ComposeImport, FlagsValuesFromTheEnvironmentAsSecrets) {
           "command": ["mysql", "-phunter2x", "--port=3306"],
           "environment": {"S": "sk_live_1", "SHELL": "/bin/bash",
                           "PASSWORD": "from-dot-env"}}}})",
-       .original = "mysql -p${PW} --port=${P} S SHELL: /bin/bash",
+       .original_text = "mysql -p${PW} --port=${P} S SHELL: /bin/bash",
        .environment = {"hunter2x", "3306", "sk_live_1", "/bin/bash"}});
   EXPECT_EQ(converted->secrets, (Texts{"db: command", "db: S"}));
 }

@@ -73,7 +73,7 @@ TEST(GuestSettings, DefaultRoleIsServerOnlyIfThereIsAProgram) {
       {nodes = ["a"], run = "a"}, {nodes = ["b"], image = "b.tar"}, {nodes = ["c"]},
       {nodes = ["d"], image = "d.tar", role = "driver"}, {nodes = ["e"], role = "server"}])");
   std::vector<NodeRole> roles;
-  for (const GuestSpec& group : Programs(scenario).guests)
+  for (const GuestSpec& group : ProgramsSpecOf(scenario).guests)
     roles.push_back(RoleOf(group));
   using enum NodeRole;
   EXPECT_EQ(roles, (std::vector{kServer, kServer, kDriver, kDriver, kServer}));
@@ -173,7 +173,7 @@ TEST(ProjectPath, BundleResolvesPathsFromItsOriginalLocation) {
       guests = [{nodes = ["db"], run = "a", folders = ["../lib/"]}])");
   const std::string path = GuestPathOf(scenario, "../lib/");
   EXPECT_EQ(path, "/ci/lib");
-  EXPECT_EQ(HostViewOf(scenario).Location(path), "/cache/b/root/ci/lib");
+  EXPECT_EQ(HostViewOf(scenario).PathForMessages(path), "/cache/b/root/ci/lib");
 }
 
 }  // namespace

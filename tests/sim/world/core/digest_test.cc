@@ -56,17 +56,18 @@ TEST(DigestTest, RecordsCheckpointsAtAFixedEventInterval) {
   for (std::uint64_t n = 1; n <= 20; ++n) {
     digest.Fold(EventRecord{.at = Nanos(n)}, n);
   }
-  ASSERT_EQ(digest.marks().size(), 2u);
-  EXPECT_EQ(digest.marks()[0].event_number, 8u);
-  EXPECT_EQ(digest.marks()[1].event_number, 16u);
-  EXPECT_EQ(digest.marks()[1].at, 16);
+  ASSERT_EQ(digest.checkpoints().size(), 2u);
+  EXPECT_EQ(digest.checkpoints()[0].event_number, 8u);
+  EXPECT_EQ(digest.checkpoints()[1].event_number, 16u);
+  EXPECT_EQ(digest.checkpoints()[1].at, 16);
 }
 
 TEST(DigestTest, RecordsExtraCheckpointsEarlyInARun) {
   EventDigest digest(12);
   for (std::uint64_t n = 1; n <= 12'300; ++n) digest.Fold(EventRecord{}, n);
   std::vector<std::uint64_t> at;
-  for (const DigestMark& mark : digest.marks()) at.push_back(mark.event_number);
+  for (const DigestCheckpoint& mark : digest.checkpoints())
+    at.push_back(mark.event_number);
   EXPECT_EQ(at, (std::vector<std::uint64_t>{32, 64, 128, 256, 512, 1024, 2048,
                                             4096, 8192, 12'288}));
 }

@@ -176,7 +176,7 @@ Nanos DrawDelay(RandomStream* random, const Script& script) {
 
 TEST_P(EventQueueModelTest, MatchesAnOrderedSetModel) {
   const Script script = GetParam();
-  RandomStream random(script.seed, Purpose("test.event_queue"));
+  RandomStream random(script.seed, PurposeId("test.event_queue"));
   EventQueue queue;
   Model model;
   std::vector<std::pair<EventId, Model::value_type>> ids;

@@ -157,7 +157,7 @@ TEST_F(NodeSchedulingTest, CancellingFirstQueuedEventRunsTheNextOne) {
 }
 
 TEST_F(NodeSchedulingTest, CrashDropsEventsOfTheKilledProcessOnly) {
-  world_.OnDropped(&Note, &NoteDropped);
+  world_.AddDropHook(&Note, &NoteDropped);
   At(10, 1, /*bound=*/true);
   At(20, 2, /*bound=*/false);
   Crash();
@@ -168,7 +168,7 @@ TEST_F(NodeSchedulingTest, CrashDropsEventsOfTheKilledProcessOnly) {
 }
 
 TEST_F(NodeSchedulingTest, EventsForACrashedNodeAreDropped) {
-  world_.OnDropped(&Note, &NoteDropped);
+  world_.AddDropHook(&Note, &NoteDropped);
   At(10, 1);
   Crash();
   world_.RunUntil(50);
@@ -178,7 +178,7 @@ TEST_F(NodeSchedulingTest, EventsForACrashedNodeAreDropped) {
 }
 
 TEST_F(NodeSchedulingTest, ACrashDropsWaitingEvents) {
-  world_.OnDropped(&Note, &NoteDropped);
+  world_.AddDropHook(&Note, &NoteDropped);
   node_.Charge(100);
   At(10, 1);
   At(11, 2);
@@ -194,7 +194,7 @@ TEST_F(NodeSchedulingTest, ACrashDropsWaitingEvents) {
 }
 
 TEST_F(NodeSchedulingTest, AnEventForAnUnknownNodeIsDropped) {
-  world_.OnDropped(&Note, &NoteDropped);
+  world_.AddDropHook(&Note, &NoteDropped);
   world_.Schedule(
       {.at = 5, .node = NodeId{77}, .fn = &Note, .object = this, .arg = 9});
   world_.RunUntil(kSecond);
@@ -204,7 +204,7 @@ TEST_F(NodeSchedulingTest, AnEventForAnUnknownNodeIsDropped) {
 // With any mixture of charges and pauses, a node runs its events once each, in
 // the order in which they reach it.
 TEST_F(NodeSchedulingTest, EventOrderSurvivesRandomPausesAndCpuLoad) {
-  RandomStream random(7, Purpose("test.gate"));
+  RandomStream random(7, PurposeId("test.gate"));
   std::uint64_t count = 0;
   Nanos at = 0;
   for (int round = 0; round < 2000; ++round) {

@@ -113,7 +113,7 @@ TEST_F(MemoryTest, CancellingTimersDoesNotGrowMemory) {
   node.Boot();
   Target target;
   std::vector<env::TimerId> timers(kTimers);
-  RandomStream random(1, Purpose("test.memory"));
+  RandomStream random(1, PurposeId("test.memory"));
   for (env::TimerId& timer : timers) {
     timer = node.ArmTimer(kSecond, &target, 0);
   }
@@ -134,7 +134,7 @@ TEST_F(MemoryTest, CancellingTimersDoesNotGrowMemory) {
 }
 
 TEST_F(MemoryTest, TheSteadyStateAllocatesNothing) {
-  World world(WorldOptions{.digest_mark_shift = 40});
+  World world(WorldOptions{.checkpoint_shift = 40});
   NodeRuntime node(&world, NodeId{1});
   node.Boot();
   node.Spawn("sleeper", [&node] {
@@ -167,7 +167,7 @@ TEST_F(MemoryTest, NodeCrashFreesAllItsMemory) {
   live_and_die();
   EXPECT_EQ(Allocated(), allocated);
   EXPECT_EQ(world.events_pending(), 0u);
-  EXPECT_EQ(world.fibers().live(), 0u);
+  EXPECT_EQ(world.fibers().live_count(), 0u);
 }
 
 }  // namespace

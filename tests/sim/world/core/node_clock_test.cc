@@ -52,17 +52,17 @@ TEST(NodeClockTest, MonotonicClockResetsAtBoot) {
 
 TEST(NodeClockTest, UnreachableDeadlineMapsToNever) {
   NodeClock clock;
-  EXPECT_EQ(clock.WhenMonotonic(kNever, 0), kNever);
+  EXPECT_EQ(clock.TrueTimeOfMonotonic(kNever, 0), kNever);
   clock.SetDrift(-NodeClock::kDriftPpbMax, 0);
-  EXPECT_EQ(clock.WhenMonotonic(kNever - 1, 0), kNever);
+  EXPECT_EQ(clock.TrueTimeOfMonotonic(kNever - 1, 0), kNever);
   clock.Freeze(0);
-  EXPECT_EQ(clock.WhenMonotonic(kMonotonicAtBoot + 1, 0), kNever);
-  EXPECT_EQ(clock.WhenMonotonic(kMonotonicAtBoot, 0), 0);
+  EXPECT_EQ(clock.TrueTimeOfMonotonic(kMonotonicAtBoot + 1, 0), kNever);
+  EXPECT_EQ(clock.TrueTimeOfMonotonic(kMonotonicAtBoot, 0), 0);
 }
 
 // Both directions agree to the nanosecond after any history of the clock.
 TEST(NodeClockTest, DeadlineMapsToEarliestMatchingTrueTime) {
-  RandomStream random(3, Purpose("test.node_clock"));
+  RandomStream random(3, PurposeId("test.node_clock"));
   NodeClock clock;
   Nanos now = 0;
   Nanos last = clock.MonotonicAt(now);
@@ -86,7 +86,7 @@ TEST(NodeClockTest, DeadlineMapsToEarliestMatchingTrueTime) {
     last = clock.MonotonicAt(now);
     if (clock.frozen()) continue;
     const Nanos target = last + random.Between(1, 1'000'000);
-    const Nanos when = clock.WhenMonotonic(target, now);
+    const Nanos when = clock.TrueTimeOfMonotonic(target, now);
     ASSERT_GE(when, now);
     ASSERT_GE(clock.MonotonicAt(when), target);
     if (when > now) {

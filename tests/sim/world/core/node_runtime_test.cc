@@ -162,7 +162,7 @@ TEST_F(NodeRuntimeTest, MutexAndMailboxSynchronizeFibers) {
     node_.Sleep(100);
     box.Push(7);
   });
-  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kQuiet);
+  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kIdle);
   EXPECT_EQ(said_, (std::vector<std::string>{"first", "second", "42", "7"}));
 }
 
@@ -189,10 +189,10 @@ TEST_F(NodeRuntimeTest, CrashUnwindsAllFibersAndCancelsTimers) {
   EXPECT_EQ(alive, 1000);
   Crash();
   EXPECT_EQ(alive, 0);
-  EXPECT_EQ(world_.fibers().live(), 0u);
+  EXPECT_EQ(world_.fibers().live_count(), 0u);
   EXPECT_EQ(world_.events_pending(), 0u);
   EXPECT_TRUE(node_.defects().empty());
-  EXPECT_EQ(world_.RunUntil(10 * kSecond), StopReason::kQuiet);
+  EXPECT_EQ(world_.RunUntil(10 * kSecond), StopReason::kIdle);
   EXPECT_EQ(timers_fired_, 0);
 }
 

@@ -265,7 +265,7 @@ TEST_F(NodeTimersTest, TimersFireOnTimeUnderRandomDrift) {
     int fired = 0;
   } probe;
   probe.node = &node_;
-  RandomStream random(11, Purpose("test.node_timers"));
+  RandomStream random(11, PurposeId("test.node_timers"));
   int armed = 0;
   for (int round = 0; round < 3000; ++round) {
     const Nanos d = random.Between(0, 50'000);

@@ -26,7 +26,7 @@ class Chain {
  public:
   using Source = std::function<std::uint64_t()>;
   explicit Chain(Source source)
-      : world({.seed = 1, .digest_mark_shift = 6}), source_(std::move(source)) {
+      : world({.seed = 1, .checkpoint_shift = 6}), source_(std::move(source)) {
     Next(0);
   }
 
@@ -77,8 +77,8 @@ void ExpectLocated(const Chain::Source& left, const Chain::Source& right) {
   EXPECT_EQ(found.left->at, Nanos(kPlanted + 1) * kMicrosecond);
   EXPECT_EQ(found.left->kind, EventKind::kWorkload);
   EXPECT_NE(found.left->op, found.right->op);
-  ASSERT_FALSE(found.before.empty());
-  EXPECT_EQ(found.before.back().number, kPlanted);
+  ASSERT_FALSE(found.common_events.empty());
+  EXPECT_EQ(found.common_events.back().number, kPlanted);
   const std::string text = DivergenceText(found);
   EXPECT_NE(text.find("first differ at event 1778"), std::string::npos) << text;
   EXPECT_NE(text.find("both   #1777  0.001777000 s"), std::string::npos)

@@ -22,9 +22,9 @@ class ToyCluster {
   // From event number `planted_at` on, one random draw differs. `wringer
   // verify` must find such a difference. 0: none.
   explicit ToyCluster(std::uint64_t seed, std::uint64_t planted_at = 0)
-      : world({.seed = seed, .digest_mark_shift = 6}),
+      : world({.seed = seed, .checkpoint_shift = 6}),
         hub(&world),
-        random_(seed, Purpose("test.toy_cluster")),
+        random_(seed, PurposeId("test.toy_cluster")),
         planted_at_(planted_at) {
     for (std::uint32_t i = 1; i <= kNodes; ++i) {
       nodes_.push_back(std::make_unique<Node>(this, NodeId{i}));
@@ -78,7 +78,7 @@ class ToyCluster {
     if (planted_at_ != 0 && world.events_run() == planted_at_) {
       to = (to + 1) % kNodes;
     }
-    if (from->trace->on(env::Component::kNetwork)) {
+    if (from->trace->enabled(env::Component::kNetwork)) {
       from->trace->Log(env::Component::kNetwork, "msg.send", "toy");
     }
     from->runtime.CancelTimer(from->timer);

@@ -25,7 +25,7 @@ class TraceTest : public testing::Test {
 };
 
 TEST_F(TraceTest, IsDisabledByDefault) {
-  EXPECT_FALSE(n1_->on(Component::kNode));
+  EXPECT_FALSE(n1_->enabled(Component::kNode));
   n1_->Log(Component::kNode, "boot", "");
   EXPECT_TRUE(lines_.empty());
 }
@@ -41,17 +41,17 @@ TEST_F(TraceTest, ALineStartsWithTimeNodeAndComponent) {
 
 TEST_F(TraceTest, FiltersByNodeAndByComponent) {
   Listen({.nodes = {NodeId{2}}, .components = {Component::kReplication}});
-  EXPECT_FALSE(n1_->on(Component::kReplication));
-  EXPECT_TRUE(n2_->on(Component::kReplication));
-  EXPECT_FALSE(n2_->on(Component::kDisk));
-  EXPECT_FALSE(hub_.ForNode(NodeId{3})->on(Component::kReplication));
+  EXPECT_FALSE(n1_->enabled(Component::kReplication));
+  EXPECT_TRUE(n2_->enabled(Component::kReplication));
+  EXPECT_FALSE(n2_->enabled(Component::kDisk));
+  EXPECT_FALSE(hub_.ForNode(NodeId{3})->enabled(Component::kReplication));
 }
 
 TEST_F(TraceTest, TracingCanBeTurnedOff) {
   Listen({});
-  EXPECT_TRUE(n1_->on(Component::kDisk));
+  EXPECT_TRUE(n1_->enabled(Component::kDisk));
   hub_.StopListening();
-  EXPECT_FALSE(n1_->on(Component::kDisk));
+  EXPECT_FALSE(n1_->enabled(Component::kDisk));
 }
 
 TEST_F(TraceTest, ReturnsTheSameTracerForTheSameNode) {

@@ -40,7 +40,7 @@ TEST_F(WorldTest, RunsEventsInOrderUpToAndIncludingTheDeadline) {
 
 TEST_F(WorldTest, StopsWhenTheEventQueueIsEmpty) {
   At(10, 1);
-  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kQuiet);
+  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kIdle);
   EXPECT_EQ(world_.now(), 10);
 }
 
@@ -60,7 +60,7 @@ TEST_F(WorldTest, StopRequestTakesEffectAfterTheCurrentEvent) {
   At(12, 2);
   EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kStopped);
   EXPECT_EQ(ran_, (Ran{1}));
-  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kQuiet);
+  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kIdle);
   EXPECT_EQ(ran_, (Ran{1, 2}));
 }
 
@@ -123,7 +123,7 @@ TEST_F(WorldTest, ParkedFibersAreADeadlockOnlyIfWorkIsPending) {
   bool pending = false;
   world_.set_work_pending([](void* flag) { return *static_cast<bool*>(flag); },
                           &pending);
-  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kQuiet);
+  EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kIdle);
   pending = true;
   EXPECT_EQ(world_.RunUntil(kSecond), StopReason::kDeadlock);
 }

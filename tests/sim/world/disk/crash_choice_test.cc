@@ -17,7 +17,7 @@ std::string Violation(const DiskProfile& profile,
   for (const CrashUnit& b : units) {
     if (!b.kept || b.must_survive) continue;
     for (const CrashUnit& a : units) {
-      if (a.kept || a.lost || &a == &b) continue;
+      if (a.kept || a.write_back_failed || &a == &b) continue;
       if (MustPrecede(profile, a, b)) {
         return "unit " + std::to_string(b.seq) + " without " +
                std::to_string(a.seq);
@@ -35,7 +35,7 @@ DiskOptions AtomicOptions(Slice profile, std::uint64_t seed) {
 
 // A random mix of everything that makes units.
 void Churn(TestDisk* d, std::uint64_t seed, int operations) {
-  RandomStream random(seed, Purpose("test.churn"));
+  RandomStream random(seed, PurposeId("test.churn"));
   d->Install("/a", Fill('.', 5000));
   d->Install("/b", Fill('.', 600));
   const std::string paths[] = {"/a", "/b", "/c", "/d"};
@@ -82,7 +82,7 @@ TEST_P(CrashChoice, RespectsWriteOrderingConstraints) {
     Churn(&d, seed, 14);
     std::vector<CrashUnit> units = d.disk().PendingUnits();
     for (std::uint64_t key = 1; key <= 6; ++key) {
-      Choose(d.disk().options().profile, {}, key, &units);
+      ChooseSurvivors(d.disk().options().profile, {}, key, &units);
       ASSERT_EQ(Violation(d.disk().options().profile, units), "")
           << "seed " << seed << " key " << key;
     }
@@ -95,7 +95,7 @@ TEST_P(CrashChoice, DropsOnlyWritesThatDependOnLostWrites) {
     TestDisk d(AtomicOptions(GetParam(), seed));
     Churn(&d, seed, 8);
     std::vector<CrashUnit> units = d.disk().PendingUnits();
-    RandomStream random(seed, Purpose("test.wish"));
+    RandomStream random(seed, PurposeId("test.wish"));
     for (CrashUnit& u : units) u.kept = random.Chance(800'000);
     std::vector<CrashUnit> closed = units;
     DropUnitsWithoutPredecessors(profile, &closed);
@@ -105,7 +105,7 @@ TEST_P(CrashChoice, DropsOnlyWritesThatDependOnLostWrites) {
       for (CrashUnit& b : units) {
         if (!b.kept) continue;
         for (const CrashUnit& a : units) {
-          if (&a == &b || a.kept || a.lost) continue;
+          if (&a == &b || a.kept || a.write_back_failed) continue;
           if (!MustPrecede(profile, a, b)) continue;
           b.kept = false;
           changed = true;

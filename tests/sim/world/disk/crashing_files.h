@@ -44,7 +44,7 @@ class PowerSwitch {
   }
   void Cut() {
     if (std::exchange(off_, true)) return;
-    disk_->disk().PowerLoss({.key = point_.key});
+    disk_->disk().PowerLoss({.random_key = point_.key});
   }
   absl::Status Change(absl::FunctionRef<absl::Status()> call) {
     return Carry(call, ++calls_ == point_.call && !point_.of_syncs);

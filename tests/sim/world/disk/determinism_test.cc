@@ -20,7 +20,7 @@ Outcome Churned(std::uint64_t seed, void (*prepare)(TestDisk* d),
   options.cache_bytes = 64 << 10;
   TestDisk d(options);
   if (prepare != nullptr) prepare(&d);
-  RandomStream random(99, Purpose("test.workload"));
+  RandomStream random(99, PurposeId("test.workload"));
   for (int i = 0; i < 300; ++i) {
     const std::string path = "/" + std::to_string(random.Below(8));
     auto file = d.fs().Open(path, {.create = true});
@@ -46,7 +46,7 @@ void AllFaults(TestDisk* d) {
     IoFault fault;
     fault.op = op;
     fault.count = 0;
-    fault.ppm = 50'000;
+    fault.fire_ppm = 50'000;
     fault.lose_ppm = 500'000;
     d->disk().AddFault(fault);
   }
@@ -71,7 +71,7 @@ TEST(Determinism, AFaultThatNeverFiresChangesNothing) {
   const auto silent = [](TestDisk* d) {
     IoFault fault;
     fault.op = DiskOp::kRead;
-    fault.ppm = 0;
+    fault.fire_ppm = 0;
     fault.count = 0;
     d->disk().AddFault(fault);
   };
@@ -86,13 +86,13 @@ TEST(Determinism, AddingAFaultDoesNotChangeWhenOthersFire) {
     fault.id = IoFaultId(7);
     fault.op = DiskOp::kRead;
     fault.count = 0;
-    fault.ppm = 300'000;
+    fault.fire_ppm = 300'000;
     if (second) {
       IoFault other;
       other.id = IoFaultId(8);
       other.op = DiskOp::kWrite;
       other.count = 0;
-      other.ppm = 500'000;
+      other.fire_ppm = 500'000;
       d.disk().AddFault(other);
     }
     d.disk().AddFault(fault);
@@ -120,7 +120,7 @@ TEST(Determinism, LaterWriteDoesNotChangeWhichEarlierOnesSurvive) {
         ASSERT_TRUE(file->WriteAt(100, "c").ok());
       }
       std::vector<CrashUnit> units = d.disk().PendingUnits();
-      Choose(d.disk().options().profile, {}, seed, &units);
+      ChooseSurvivors(d.disk().options().profile, {}, seed, &units);
       // Sector 0 has another version now; the other seven have not.
       for (std::size_t i = 1; i < 8; ++i) {
         seen[extra ? 1 : 0] += units[i].kept ? 'k' : '.';

@@ -39,7 +39,7 @@ TEST(DeviceModel, ASlowDiskSlowsReadsWritesAndFlushesAlike) {
     if (name == "perfect") continue;
     DeviceModel healthy(Exact(name), 1, 1);
     DeviceModel limping(Exact(name), 1, 1);
-    limping.SetSlow(1000);
+    limping.SetSlowdown(1000);
     EXPECT_EQ(limping.Read(0, 0, 4096), 10 * healthy.Read(0, 0, 4096)) << name;
     const Nanos at = kSecond;
     EXPECT_EQ(limping.Write(at, 0, 4096, 1) - at,
@@ -89,7 +89,7 @@ TEST(DeviceModel, SequentialTransferRunsAtTheStatedBandwidth) {
 
 TEST(DeviceModel, EveryTransferTakesNonzeroTime) {
   DeviceOptions options = Exact("sata-ssd");
-  options.read_op = 0;
+  options.read_overhead = 0;
   EXPECT_GT(DeviceModel(options, 1, 1).Read(0, 0, 1), 0);
 }
 
@@ -109,7 +109,7 @@ TEST(DeviceModel, EmptyFlushCostsOnlyCommandOverhead) {
   const Nanos written = hdd.Write(0, 0, 4096, 1);
   const Nanos flushed = hdd.Flush(written);
   EXPECT_GE(flushed - written, hdd.options().flush_min);
-  EXPECT_EQ(hdd.Flush(flushed) - flushed, hdd.options().write_op);
+  EXPECT_EQ(hdd.Flush(flushed) - flushed, hdd.options().write_overhead);
 }
 
 TEST(DeviceModel, AnEmptyFlushWaitsForTheFlushBeforeIt) {
@@ -191,7 +191,7 @@ TEST(DeviceModel, LatencyJitterIsDeterministicPerDevice) {
 TEST(DeviceModel, NoMixOfRequestsExceedsTheBandwidth) {
   for (const char* name : {"sata-ssd", "nvme-datacenter", "cloud-volume"}) {
     DeviceModel device(Exact(name), 1, 1);
-    RandomStream random(1, Purpose("test"), 0, 0);
+    RandomStream random(1, PurposeId("test"), 0, 0);
     std::vector<Nanos> readers(2 + random.Below(100), 0);
     double bytes = 0;
     for (int i = 0; i < 5000; ++i) {

@@ -17,8 +17,8 @@ inline DiskOptions TestOptions(Slice profile = "ext4-ordered",
                                std::uint64_t seed = 1) {
   DiskOptions options = MakeDiskOptions(profile, device).value();
   options.seed = seed;
-  options.disk = 1;
-  options.traces = true;
+  options.disk_id = 1;
+  options.keeps_trace_hash = true;
   return options;
 }
 

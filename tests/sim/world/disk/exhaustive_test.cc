@@ -118,7 +118,7 @@ TEST_P(SmallDiskWorkloads, RandomCrashesReachExactlyTheLegalStates) {
     std::set<std::uint64_t> reached;
     for (std::uint64_t key = 1; key <= 4000 && reached.size() < legal.size();
          ++key) {
-      Choose(profile, {}, key, &units);
+      ChooseSurvivors(profile, {}, key, &units);
       const std::uint64_t mask = MaskOf(units);
       ASSERT_TRUE(legal.contains(mask)) << mask;
       reached.insert(mask);

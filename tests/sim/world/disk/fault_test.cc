@@ -81,7 +81,7 @@ TEST(IoFaults, ProbabilisticFaultFiresAtTheConfiguredRate) {
   d.Install("/f", "x");
   IoFault fault = On(DiskOp::kRead);
   fault.count = 0;
-  fault.ppm = 250'000;
+  fault.fire_ppm = 250'000;
   const IoFaultId id = d.disk().AddFault(fault);
   for (int i = 0; i < 1000; ++i) d.Read("/f");
   EXPECT_EQ(d.disk().fault_count(id).matched, 1000u);

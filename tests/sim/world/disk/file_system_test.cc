@@ -144,10 +144,10 @@ TEST(FileSystem, BufferedWritesAndCachedReadsDoNotWait) {
   ASSERT_TRUE(file->WriteAt(0, Fill('x', 10'000)).ok());
   std::string out;
   ASSERT_TRUE(file->ReadAt(0, 10'000, &out).ok());
-  EXPECT_EQ(d.untimed().waits(), 0u);
-  EXPECT_GT(d.untimed().cpu(), 0);
+  EXPECT_EQ(d.untimed().wait_count(), 0u);
+  EXPECT_GT(d.untimed().cpu_time(), 0);
   ASSERT_TRUE(file->DataSync().ok());
-  EXPECT_EQ(d.untimed().waits(), 1u);
+  EXPECT_EQ(d.untimed().wait_count(), 1u);
 }
 
 TEST(FileSystem, ReportsTheSectorSizesOfTheDevice) {

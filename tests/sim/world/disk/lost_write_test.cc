@@ -41,18 +41,18 @@ TEST_F(LostWrite, BecomesVisibleOnlyAfterAPowerLoss) {
   const DetectableLoss& seen = d_.disk().detectable_losses()[0];
   EXPECT_EQ(seen.path, "/f");
   EXPECT_EQ(seen.offset, 4096u);
-  EXPECT_FALSE(seen.last);
+  EXPECT_FALSE(seen.at_end_of_file);
   EXPECT_EQ(d_.Read("/f"), Fill('a', 3 * 4096));
   EXPECT_EQ(losses().lost, 1u);
-  EXPECT_EQ(losses().kept, 1u);
+  EXPECT_EQ(losses().unrepaired, 1u);
 }
 
 TEST_F(LostWrite, IsRepairedByALaterWriteToTheSamePage) {
   Write(4096, "new");
-  EXPECT_EQ(losses().kept, 1u);
+  EXPECT_EQ(losses().unrepaired, 1u);
   Write(4196, "newer");
   EXPECT_EQ(losses().lost, 1u);
-  EXPECT_EQ(losses().kept, 0u);
+  EXPECT_EQ(losses().unrepaired, 0u);
   d_.PowerLoss();
   EXPECT_TRUE(d_.disk().detectable_losses().empty());
   EXPECT_EQ(d_.Read("/f").substr(4096, 3), "new");
@@ -62,7 +62,7 @@ TEST_F(LostWrite, LostAppendLeavesZerosAtTheEndOfTheFile) {
   Write(3 * 4096, "appended");
   d_.PowerLoss();
   ASSERT_EQ(d_.disk().detectable_losses().size(), 1u);
-  EXPECT_TRUE(d_.disk().detectable_losses()[0].last);
+  EXPECT_TRUE(d_.disk().detectable_losses()[0].at_end_of_file);
   EXPECT_EQ(d_.Read("/f"), Fill('a', 3 * 4096) + std::string(8, '\0'));
 }
 

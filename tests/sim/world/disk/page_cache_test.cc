@@ -93,7 +93,7 @@ TEST(PageCache, DirtyThrottlingMakesABufferedWriteWait) {
   TestDisk d(SmallCache(1 << 20));
   auto file = d.Open("/f");
   std::uint64_t free_writes = 0;
-  while (d.untimed().waits() == 0 && free_writes < 10'000) {
+  while (d.untimed().wait_count() == 0 && free_writes < 10'000) {
     ASSERT_TRUE(file->WriteAt(free_writes * 4096, Fill('x', 4096)).ok());
     ++free_writes;
   }

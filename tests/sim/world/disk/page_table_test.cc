@@ -14,7 +14,7 @@ std::string All(const PageTable& table) {
 }
 
 TEST(PageTable, RandomWritesAndResizesMatchAStringModel) {
-  RandomStream random(1, Purpose("test.page_table"));
+  RandomStream random(1, PurposeId("test.page_table"));
   PageTable table;
   std::string model;
   for (int i = 0; i < 3000; ++i) {

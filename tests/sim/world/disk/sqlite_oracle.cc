@@ -41,7 +41,7 @@ void DrawRow(RandomStream* random, std::uint64_t tag, Rows* rows) {
 
 // states[n]: the table after transaction n. It does not depend on the setting.
 std::vector<Rows> DrawStates() {
-  RandomStream random(1, Purpose("test.sqlite_oracle"));
+  RandomStream random(1, PurposeId("test.sqlite_oracle"));
   std::vector<Rows> states(1);
   for (std::uint64_t i = 0; i < kRows; ++i) DrawRow(&random, 0, &states[0]);
   states[0][0] = {0, ""};
@@ -286,7 +286,7 @@ Tally LosePower(const SqliteSetting& setting, const DiskOptions& disk,
       setting.journal, "/", setting.synchronous, "/", disk.profile.name));
   Tally tally;
   for (int i = 0; i < crashes; ++i) {
-    RandomStream random(disk.seed, Purpose("test.sqlite_crash"), cell,
+    RandomStream random(disk.seed, PurposeId("test.sqlite_crash"), cell,
                         static_cast<std::uint64_t>(i));
     const std::uint64_t acknowledged = oracle.Work(oracle.DrawPoint(&random));
     for (int r = 0; r < recoveries; ++r) {

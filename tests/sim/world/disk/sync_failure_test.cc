@@ -95,7 +95,7 @@ TEST(SyncFailure, UnreportedErrorGoesToTheNextOpenedDescriptor) {
 
 TEST(SyncFailure, OlderKernelsReportOnlyToTheFirstCaller) {
   DiskOptions options = TestOptions();
-  options.reporting = SyncReporting::kFirstOnly;
+  options.sync_reporting = SyncReporting::kFirstOnly;
   TestDisk d(options);
   d.Install("/f", "old");
   auto one = d.Open("/f");
@@ -108,7 +108,7 @@ TEST(SyncFailure, OlderKernelsReportOnlyToTheFirstCaller) {
 
 TEST(SyncFailure, LateReportingReturnsTheErrorAtTheNextSync) {
   DiskOptions options = TestOptions();
-  options.reporting = SyncReporting::kLate;
+  options.sync_reporting = SyncReporting::kLate;
   TestDisk d(options);
   d.Install("/f", "old");
   auto file = d.Open("/f");

@@ -34,7 +34,7 @@ class FakeTarget : public FaultTarget {
                            .clients = 1}) {
     for (const NodeId id : replicas_) {
       DiskOptions options = *MakeDiskOptions("ext4-ordered", "nvme-consumer");
-      options.disk = id.value();
+      options.disk_id = id.value();
       machines_[id].disk = MakeDisk(&world_, options);
       machines_[id].node_disk =
           std::make_unique<NodeDisk>(machines_[id].disk.get());

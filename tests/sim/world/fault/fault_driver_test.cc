@@ -28,7 +28,7 @@ TEST(FaultDriver, TimedFaultStartsAndEndsOnSchedule) {
   EXPECT_FALSE(cluster.Up(N(2)));
   cluster.RunTo(15);
   EXPECT_TRUE(cluster.Up(N(2)));
-  const LedgerEntry& entry = driver.Audit().entries()[0];
+  const LedgerEntry& entry = driver.UpdateLedger().entries()[0];
   EXPECT_EQ(entry.fired_at, 10);
   EXPECT_EQ(entry.ended_at, 15);
   EXPECT_EQ(entry.target, "n2");
@@ -62,14 +62,14 @@ TEST(FaultDriver, FinalHealSkipsPermanentlyFailedNodes) {
   driver.HealAllBut({N(2), N(3)});
   cluster.RunTo(kSecond);
   EXPECT_FALSE(cluster.Up(N(2)));
-  EXPECT_TRUE(driver.KeptDown(N(2)));
+  EXPECT_TRUE(driver.IsKeptDown(N(2)));
   EXPECT_FALSE(cluster.Paused(N(3))) << "it hits n4 as well";
-  EXPECT_FALSE(driver.KeptDown(N(3)));
+  EXPECT_FALSE(driver.IsKeptDown(N(3)));
   EXPECT_TRUE(cluster.network().Connected(N(2), N(1)));
-  EXPECT_EQ(driver.Audit().Find("two")->ended_at, -1);
+  EXPECT_EQ(driver.UpdateLedger().Find("two")->ended_at, -1);
   driver.FireNow(Timed("more", FaultKind::kPause, 0, {Target::Node(N(3))}));
   EXPECT_TRUE(cluster.Paused(N(3)));
-  EXPECT_EQ(driver.Audit().Find("more")->fired_at, kSecond);
+  EXPECT_EQ(driver.UpdateLedger().Find("more")->fired_at, kSecond);
 }
 
 TEST(FaultDriver, NoFaultFiresAfterTheFinalHeal) {
@@ -80,7 +80,8 @@ TEST(FaultDriver, NoFaultFiresAfterTheFinalHeal) {
   driver.HealAll();
   cluster.RunTo(kSecond);
   EXPECT_TRUE(cluster.Up(N(2)));
-  EXPECT_EQ(driver.Audit().entries()[0].verdict(), FaultVerdict::kPlanned);
+  EXPECT_EQ(driver.UpdateLedger().entries()[0].verdict(),
+            FaultVerdict::kPlanned);
 }
 
 TEST(FaultDriver, CoverageTriggerFiresOnNthHitOnTheGivenNode) {
@@ -149,7 +150,7 @@ TEST(FaultDriver, FaultCanTriggerAnotherAtItsStartOrEnd) {
   start.trigger = Trigger(FaultTrigger::Kind::kFault);
   start.trigger.fault = "first";
   FaultSpec end = Timed("e", FaultKind::kCrash, 0, {Target::Node(N(3))});
-  end.trigger = Trigger(FaultTrigger::Kind::kEnd);
+  end.trigger = Trigger(FaultTrigger::Kind::kFaultEnd);
   end.trigger.fault = "first";
   FaultDriver driver(
       &cluster,
@@ -176,7 +177,7 @@ TEST(FaultDriver, HealEndsOnlyTheListedFaults) {
   cluster.RunTo(30);
   EXPECT_TRUE(cluster.Up(N(2)));
   EXPECT_FALSE(cluster.Up(N(3)));
-  const LedgerEntry& entry = driver.Audit().entries()[2];
+  const LedgerEntry& entry = driver.UpdateLedger().entries()[2];
   EXPECT_EQ(entry.effect.text, "1 fault ended");
 }
 
@@ -192,7 +193,7 @@ TEST(FaultDriver, RolesAreResolvedWhenAFaultFires) {
   cluster.leader = N(5);
   cluster.RunTo(25);
   EXPECT_EQ(cluster.log, (Log{"kill n1 0", "kill n5 0"}));
-  EXPECT_EQ(driver.Audit().entries()[1].fault.nodes,
+  EXPECT_EQ(driver.UpdateLedger().entries()[1].fault.nodes,
             std::vector<Target>{Target::Node(N(5))});
 }
 
@@ -222,12 +223,12 @@ TEST(FaultDriver, CrashingANodeThatIsDownHasNoEffect) {
       {});
   driver.Start();
   cluster.RunTo(40);
-  const Ledger& ledger = driver.Audit();
+  const Ledger& ledger = driver.UpdateLedger();
   EXPECT_EQ(ledger.Find("a")->verdict(), FaultVerdict::kEffective);
   EXPECT_EQ(ledger.Find("b")->verdict(), FaultVerdict::kMasked);
-  EXPECT_EQ(ledger.Find("b")->effect.masked, "n2 was already down");
-  EXPECT_EQ(ledger.Find("c")->effect.masked, "n2 was not running");
-  EXPECT_TRUE(ledger.WithoutEffect().empty());
+  EXPECT_EQ(ledger.Find("b")->effect.mask_reason, "n2 was already down");
+  EXPECT_EQ(ledger.Find("c")->effect.mask_reason, "n2 was not running");
+  EXPECT_TRUE(ledger.KindsWithoutEffect().empty());
 }
 
 TEST(FaultDriver, OverlappingCrashesEscalateAndRestartAtTheEnd) {
@@ -247,7 +248,7 @@ TEST(FaultDriver, OverlappingCrashesEscalateAndRestartAtTheEnd) {
 
 TEST(FaultDriver, ChainedTriggerCanBeRestrictedToOneNode) {
   for (const auto kind :
-       {FaultTrigger::Kind::kFault, FaultTrigger::Kind::kEnd}) {
+       {FaultTrigger::Kind::kFault, FaultTrigger::Kind::kFaultEnd}) {
     for (const NodeId watched : {N(2), N(4)}) {
       FakeTarget cluster;
       FaultSpec next = Timed("b", FaultKind::kCrash, 0, {Target::Node(N(3))});
@@ -262,7 +263,7 @@ TEST(FaultDriver, ChainedTriggerCanBeRestrictedToOneNode) {
           {});
       driver.Start();
       cluster.RunTo(30);
-      EXPECT_EQ(driver.Audit().Find("b")->fired, watched == N(2));
+      EXPECT_EQ(driver.UpdateLedger().Find("b")->fired, watched == N(2));
     }
   }
 }
@@ -278,7 +279,7 @@ TEST(FaultDriver, ATriggerOnAnyNodeMatchesEveryReplica) {
     driver.Start();
     driver.OnEvent(FaultEvent::kDiskSync, node);
     cluster.RunTo(10);
-    EXPECT_EQ(driver.Audit().Find("e")->fired, node != M(1));
+    EXPECT_EQ(driver.UpdateLedger().Find("e")->fired, node != M(1));
   }
 }
 
@@ -294,7 +295,7 @@ TEST(FaultDriver, ARemovedFaultDoesNotChangeOtherTargets) {
     FaultDriver driver(&cluster, plan, {});
     driver.Start();
     cluster.RunTo(20);
-    return driver.Audit().Find("y")->target;
+    return driver.UpdateLedger().Find("y")->target;
   };
   EXPECT_EQ(victim(true), victim(false));
 }
@@ -312,10 +313,12 @@ TEST(FaultDriver, NodeRestartsWhenLastOverlappingFaultEnds) {
     driver.Start();
     cluster.RunTo(49);
     EXPECT_FALSE(runs());
-    EXPECT_EQ(driver.Audit().Find("b")->verdict(), FaultVerdict::kEffective);
+    EXPECT_EQ(driver.UpdateLedger().Find("b")->verdict(),
+              FaultVerdict::kEffective);
     cluster.RunTo(50);
     EXPECT_TRUE(runs());
-    EXPECT_EQ(driver.Audit().Find("b")->verdict(), FaultVerdict::kEffective);
+    EXPECT_EQ(driver.UpdateLedger().Find("b")->verdict(),
+              FaultVerdict::kEffective);
   }
 }
 

@@ -32,31 +32,31 @@ TEST(ImpairedNodes, PartitionImpairsMinoritySideEvenWithLeader) {
   const ImpairedNodes trouble = TroubleWith(
       Between(FaultKind::kPartition, {kOne, kTwo}, {kThree, kFour, kFive}));
   EXPECT_EQ(trouble.nodes, (NodeSet{kOne, kTwo}));
-  EXPECT_TRUE(trouble.gray.empty());
-  EXPECT_FALSE(trouble.clients);
+  EXPECT_TRUE(trouble.gray_nodes.empty());
+  EXPECT_FALSE(trouble.has_impaired_client);
 }
 
 TEST(ImpairedNodes, OneCutLinkIsAGrayFailureOfTheFollower) {
   const ResolvedFault cut = Between(FaultKind::kPartition, {kOne}, {kThree});
-  EXPECT_EQ(TroubleWith(cut).gray, NodeSet{kThree});
-  EXPECT_TRUE(TroubleWith(cut).slow.empty());
-  EXPECT_TRUE(TroubleWith(cut, {kThree}).gray.empty());
+  EXPECT_EQ(TroubleWith(cut).gray_nodes, NodeSet{kThree});
+  EXPECT_TRUE(TroubleWith(cut).slow_nodes.empty());
+  EXPECT_TRUE(TroubleWith(cut, {kThree}).gray_nodes.empty());
 }
 
 TEST(ImpairedNodes, InboundCutIsGrayFailureAndLossyLinkIsSlow) {
   const NodeSet others = {kTwo, kThree, kFour, kFive};
   const ImpairedNodes deaf =
       TroubleWith(Between(FaultKind::kPartition, others, {kOne}, false));
-  EXPECT_EQ(deaf.gray, NodeSet{kOne});
-  EXPECT_TRUE(deaf.slow.empty());
-  EXPECT_EQ(TroubleWith(Between(FaultKind::kLink, others, {kOne})).slow,
+  EXPECT_EQ(deaf.gray_nodes, NodeSet{kOne});
+  EXPECT_TRUE(deaf.slow_nodes.empty());
+  EXPECT_EQ(TroubleWith(Between(FaultKind::kLink, others, {kOne})).slow_nodes,
             NodeSet{kOne});
 }
 
 TEST(ImpairedNodes, ClientsNeedLinksOnlyToHealthyNodes) {
   const ResolvedFault cut = Between(FaultKind::kPartition, {kAClient}, {kTwo});
-  EXPECT_TRUE(TroubleWith(cut).clients);
-  EXPECT_FALSE(TroubleWith(cut, {kTwo}).clients);
+  EXPECT_TRUE(TroubleWith(cut).has_impaired_client);
+  EXPECT_FALSE(TroubleWith(cut, {kTwo}).has_impaired_client);
 }
 
 TEST(ImpairedNodes, NodeThatRestartedDuringItsPauseIsHealthy) {
@@ -72,9 +72,9 @@ TEST(ImpairedNodes, CrashIsFailStopAndSlowDiskIsFailSlow) {
   fault.nodes = {kTwo};
   fault.pinned.kind = FaultKind::kCrash;
   EXPECT_EQ(TroubleWith(fault).nodes, NodeSet{kTwo});
-  EXPECT_TRUE(TroubleWith(fault).gray.empty());
+  EXPECT_TRUE(TroubleWith(fault).gray_nodes.empty());
   fault.pinned.kind = FaultKind::kSlowDisk;
-  EXPECT_EQ(TroubleWith(fault).slow, NodeSet{kTwo});
+  EXPECT_EQ(TroubleWith(fault).slow_nodes, NodeSet{kTwo});
 }
 
 }  // namespace

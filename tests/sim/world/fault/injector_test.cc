@@ -36,13 +36,13 @@ LedgerEntry RunOne(const FaultSpec& fault, std::optional<FaultKind> inert) {
   if (fault.kind == FaultKind::kHeal) {
     plan.push_back(Timed("victim", FaultKind::kCrash, 1, {Target::Node(N(3))}));
   }
-  FaultDriver driver(&cluster, plan, {.inert = inert});
+  FaultDriver driver(&cluster, plan, {.inert_kind = inert});
   driver.Start();
   for (Nanos t = kMillisecond; t <= 40 * kMillisecond; t += kMillisecond) {
     cluster.Chatter();
     cluster.RunTo(t);
   }
-  return driver.Audit().entries()[0];
+  return driver.UpdateLedger().entries()[0];
 }
 
 class EveryFaultKind : public ::testing::TestWithParam<FaultKind> {};
@@ -60,7 +60,7 @@ TEST_P(EveryFaultKind, IsRecordedAsIneffectiveWhenDisabled) {
   EXPECT_EQ(entry.verdict(), FaultVerdict::kIdle);
   Ledger ledger;
   ledger.entries().push_back(entry);
-  EXPECT_EQ(ledger.WithoutEffect(), std::vector<FaultKind>{GetParam()});
+  EXPECT_EQ(ledger.KindsWithoutEffect(), std::vector<FaultKind>{GetParam()});
 }
 
 std::vector<FaultKind> AllKinds() {
@@ -114,7 +114,7 @@ TEST(FaultEffects, HaveHumanReadableDescriptions) {
 
 TEST(FaultEffects, SettingVotersCountsAsOneChange) {
   FaultSpec fault = SampleFault(FaultKind::kMembership);
-  fault.membership = MembershipAction::kSetVoters;
+  fault.membership_action = MembershipAction::kSetVoters;
   fault.nodes = {Target::Node(N(1)), Target::Node(N(2))};
   const LedgerEntry entry = RunOne(fault, std::nullopt);
   EXPECT_EQ(entry.effect.text, "2 change");
@@ -133,7 +133,7 @@ TEST(FaultEffects, WipeIsEffectiveOnlyIfFilesAreErased) {
     FaultDriver driver(&cluster, {SampleFault(FaultKind::kWipe)}, {});
     driver.Start();
     cluster.RunTo(kSecond);
-    return driver.Audit().entries().front().verdict();
+    return driver.UpdateLedger().entries().front().verdict();
   };
   EXPECT_EQ(verdict(7, true), FaultVerdict::kEffective);
   EXPECT_EQ(verdict(7, false), FaultVerdict::kIdle);
@@ -147,9 +147,9 @@ TEST(FaultEffects, IoErrorWithoutMatchingSyscallsHasNoEffect) {
     FaultDriver driver(&cluster, {SampleFault(kind)}, {});
     driver.Start();
     cluster.RunTo(kSecond);
-    const LedgerEntry entry = driver.Audit().entries().front();
+    const LedgerEntry entry = driver.UpdateLedger().entries().front();
     EXPECT_EQ(entry.verdict(), FaultVerdict::kMasked);
-    EXPECT_EQ(entry.effect.masked, "no matching syscall was made");
+    EXPECT_EQ(entry.effect.mask_reason, "no matching syscall was made");
   }
 }
 
@@ -159,7 +159,8 @@ TEST(FaultEffects, SlowDiskWithoutIoHasNoEffect) {
   FaultDriver driver(&cluster, {SampleFault(FaultKind::kSlowDisk)}, {});
   driver.Start();
   cluster.RunTo(kSecond);
-  EXPECT_EQ(driver.Audit().entries().front().verdict(), FaultVerdict::kMasked);
+  EXPECT_EQ(driver.UpdateLedger().entries().front().verdict(),
+            FaultVerdict::kMasked);
 }
 
 TEST(FaultEffects, CountDroppedAndDelayedMessages) {
@@ -177,7 +178,7 @@ TEST(ClockFaultEffects, OriginalDriftIsRestoredAfterTheFault) {
     FaultDriver driver(&cluster, {SampleFault(kind)}, {});
     driver.Start();
     cluster.RunTo(kSecond);
-    driver.Audit();
+    driver.UpdateLedger();
     EXPECT_EQ(cluster.Runtime(N(2))->drift(), 7000);
     const Nanos before = cluster.Runtime(N(2))->Wall();
     cluster.RunTo(2 * kSecond);

@@ -36,8 +36,8 @@ class NodeDiskTest : public testing::Test {
 };
 
 TEST_F(NodeDiskTest, StrictestOfOverlappingSpaceLimitsApplies) {
-  const DiskCondition roomy{.spare = 1 << 20};
-  const DiskCondition full{.spare = 0};
+  const DiskCondition roomy{.spare_bytes = 1 << 20};
+  const DiskCondition full{.spare_bytes = 0};
   const std::uint64_t before = d_.disk().free_bytes();
   node_.AddCondition(&roomy);
   EXPECT_LE(d_.disk().free_bytes(), std::uint64_t{1} << 20);
@@ -50,8 +50,8 @@ TEST_F(NodeDiskTest, StrictestOfOverlappingSpaceLimitsApplies) {
 }
 
 TEST_F(NodeDiskTest, SecondDiskFullFaultDoesNotFreeSpace) {
-  const DiskCondition first{.spare = 16 << 10};
-  const DiskCondition second{.spare = 8 << 10};
+  const DiskCondition first{.spare_bytes = 16 << 10};
+  const DiskCondition second{.spare_bytes = 8 << 10};
   node_.AddCondition(&first);
   d_.Install("/file", Fill('a', 12 << 10));
   ASSERT_EQ(d_.disk().free_bytes(), 4096u);
@@ -68,14 +68,14 @@ TEST_F(NodeDiskTest, IgnoredSyncsLoseDataAtTheNextPowerLoss) {
   EXPECT_FALSE(node_.corrupt());
   node_.NoteCrash(d_.PowerLoss(/*keep_ppm=*/0));
   EXPECT_TRUE(node_.corrupt());
-  EXPECT_GT(node_.unsynced(), 0u);
+  EXPECT_GT(node_.lost_synced_count(), 0u);
   EXPECT_EQ(d_.Read("/old"), "kept");
   EXPECT_EQ(d_.Read("/new"), "<absent>");
   node_.NotifyDataLoss();
   ASSERT_EQ(told_.size(), 1u);
-  EXPECT_EQ(told_[0].silent, node_.unsynced());
+  EXPECT_EQ(told_[0].silent, node_.lost_synced_count());
   node_.NotifyDataLoss();  // each loss is told once
-  EXPECT_EQ(told_[1].places, 0u);
+  EXPECT_EQ(told_[1].locations, 0u);
 }
 
 TEST_F(NodeDiskTest, LostWriteIsUndetectableOnlyAtTheLogTail) {
@@ -88,7 +88,7 @@ TEST_F(NodeDiskTest, LostWriteIsUndetectableOnlyAtTheLogTail) {
   d_.PowerLoss();
   node_.NotifyDataLoss();
   ASSERT_EQ(told_.size(), 1u);
-  EXPECT_EQ(told_[0].places, 1u);
+  EXPECT_EQ(told_[0].locations, 1u);
   EXPECT_EQ(told_[0].silent, 0u);
   EXPECT_EQ(node_.SilentLossesOf(table), 0u);
 
@@ -104,7 +104,7 @@ TEST_F(NodeDiskTest, LostWriteIsUndetectableOnlyAtTheLogTail) {
 TEST_F(NodeDiskTest, BitRotIsReportedToObserversImmediately) {
   node_.NoteFlippedBits({.fault = {}, .path = "/table"});
   ASSERT_EQ(told_.size(), 1u);
-  EXPECT_EQ(told_[0].places, 1u);
+  EXPECT_EQ(told_[0].locations, 1u);
   EXPECT_TRUE(node_.corrupt());
 }
 

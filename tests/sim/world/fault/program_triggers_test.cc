@@ -26,7 +26,8 @@ class GuestTarget : public FakeTarget {
 
 // It hits the node of its trigger, for 10 ns.
 FaultSpec OnText(Kind kind, std::string text, FaultKind what) {
-  FaultSpec fault = Timed("f", what, 0, {Target::Of(Role::kSame)}, Nanos{10});
+  FaultSpec fault =
+      Timed("f", what, 0, {Target::Of(Role::kTriggerNode)}, Nanos{10});
   fault.trigger.kind = kind;
   fault.trigger.text = std::move(text);
   return fault;
@@ -55,7 +56,7 @@ class ProgramTriggers : public testing::Test {
                            [this] { ++released_; });
   }
   const LedgerEntry& Entry(std::size_t index = 0) {
-    return driver_->Audit().entries()[index];
+    return driver_->UpdateLedger().entries()[index];
   }
 
   GuestTarget cluster_;
@@ -76,7 +77,7 @@ TEST_F(ProgramTriggers, MatchOnlyTheGivenSyscallAndFilePattern) {
   cluster_.RunTo(1);
   EXPECT_TRUE(cluster_.Up(N(2)));
   EXPECT_FALSE(cluster_.Up(N(3)));
-  EXPECT_EQ(Entry().interrupted, "rename db/7.tmp");
+  EXPECT_EQ(Entry().interrupted_call, "rename db/7.tmp");
   EXPECT_EQ(Entry().fault.nodes, std::vector{Target::Node(N(3))});
 }
 
@@ -122,7 +123,7 @@ TEST_F(ProgramTriggers, StallBlocksTheThreadForItsDuration) {
   EXPECT_EQ(Entry().verdict(), FaultVerdict::kEffective);
   EXPECT_EQ(Entry().target, "n2");
   // A capsule must stay valid, and a stall accepts no other target.
-  EXPECT_EQ(Entry().fault.nodes, std::vector{Target::Of(Role::kSame)});
+  EXPECT_EQ(Entry().fault.nodes, std::vector{Target::Of(Role::kTriggerNode)});
 }
 
 TEST_F(ProgramTriggers, FunctionBreakpointIsRemovedOnceTriggered) {
@@ -143,7 +144,7 @@ TEST_F(ProgramTriggers, FunctionBreakpointIsRemovedOnceTriggered) {
   EXPECT_EQ(released_, 0);
   cluster_.RunTo(10);
   EXPECT_EQ(released_, 1);
-  EXPECT_EQ(Entry().interrupted, "store.Apply");
+  EXPECT_EQ(Entry().interrupted_call, "store.Apply");
 }
 
 TEST_F(ProgramTriggers, HealingRemovesFunctionBreakpoints) {
@@ -281,7 +282,7 @@ TEST_F(ProgramTriggers, PartitionCanIsolateTheTriggeringNode) {
 }
 
 TEST_F(ProgramTriggers, ChainedFaultCanTargetTheSameNode) {
-  FaultSpec again = OnText(Kind::kEnd, "", FaultKind::kCrash);
+  FaultSpec again = OnText(Kind::kFaultEnd, "", FaultKind::kCrash);
   again.trigger.fault = "first";
   Start({Timed("first", FaultKind::kCrash, 1, {Target::Of(Role::kAny)}, 5),
          again});
@@ -316,7 +317,7 @@ TEST_F(ProgramTriggers, ResetFaultReportsNumberOfConnections) {
          Timed("b", FaultKind::kResetConnections, 1, {Target::Node(N(2))})});
   cluster_.RunTo(2);
   EXPECT_EQ(Entry(0).effect.text, "3 connections reset");
-  EXPECT_EQ(Entry(1).effect.masked, "n2 had no connections");
+  EXPECT_EQ(Entry(1).effect.mask_reason, "n2 had no connections");
 }
 
 }  // namespace

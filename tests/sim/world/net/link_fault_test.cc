@@ -13,8 +13,9 @@ const LinkFault kHold{.kind = LinkFault::Kind::kHold};
 std::vector<LinkEnds> BothWays(NodeId a, NodeId b) { return {{a, b}, {b, a}}; }
 
 LinkFault Worsen(const LinkDegradation& degradation) {
-  return {
-      .kind = LinkFault::Kind::kDegraded, .key = 9, .degradation = degradation};
+  return {.kind = LinkFault::Kind::kDegraded,
+          .random_key = 9,
+          .degradation = degradation};
 }
 
 TEST(Partition, BlocksBothDirectionsOfOnlyTheCutLink) {

@@ -273,7 +273,7 @@ TEST(NetworkCrash, APausedNodeReceivesEverythingLater) {
   net.n1.Send(kN2, "patience");
   net.RunFor(5 * kMillisecond);
   EXPECT_TRUE(net.n2.heard.empty());
-  EXPECT_EQ(net.network.WaitingFor(kN2), 1u);
+  EXPECT_EQ(net.network.CountWaitingMessages(kN2), 1u);
   net.n2.runtime().Resume();
   net.RunFor(kMillisecond);
   EXPECT_EQ(net.n2.heard.size(), 1u);

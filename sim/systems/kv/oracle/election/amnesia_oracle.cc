@@ -13,65 +13,68 @@ void AmnesiaOracle::OnAppended(const replica::EntriesAppended& appended) {
   for (const replication::LogEntry& entry : *appended.entries) {
     if (memory.log.Append(entry.position())) continue;
     // A newer leader replaced entries that were not committed.
-    memory.promised = std::min(memory.promised, entry.index.prev());
+    memory.acknowledged_end =
+        std::min(memory.acknowledged_end, entry.index.prev());
   }
 }
 
-void AmnesiaOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
+void AmnesiaOracle::OnSnapshotInstalled(
+    const replica::SnapshotInstallFinished& installed) {
   if (!enabled_) return;
   AcknowledgedLog& memory = current_logs_[installed.node];
-  memory.log.Restart(installed.position);
-  memory.promised = installed.position.index;
+  memory.log.ResetTo(installed.position);
+  memory.acknowledged_end = installed.position.index;
 }
 
-void AmnesiaOracle::OnPromise(const replica::PromisingMessageSent& sent) {
+void AmnesiaOracle::OnPromise(const replica::PromiseSent& sent) {
   if (!enabled_ || sent.promise->log == LogPosition()) return;
-  LogIndex& promised = current_logs_[sent.node].promised;
+  LogIndex& promised = current_logs_[sent.node].acknowledged_end;
   promised = std::max(promised, sent.promise->log.index);
 }
 
 void AmnesiaOracle::OnApplied(const replica::EntryApplied& applied) {
-  const LogIndex last = committed_.last().index;
+  const LogIndex last = committed_log_.last().index;
   if (applied.position.index <= last) return;
-  if (applied.position.index != last.next()) committed_.Restart({});
-  committed_.Append(applied.position);
+  if (applied.position.index != last.next()) committed_log_.ResetTo({});
+  committed_log_.Append(applied.position);
 }
 
 void AmnesiaOracle::OnDeath(const NodeCrashEvent& death) {
   if (!death.disk_wiped) return;
   AcknowledgedLog memory = std::exchange(current_logs_[death.node], {});
-  memory.log.TruncateAfter(memory.promised);
-  if (memory.promised > LogIndex()) {
-    lost_[death.node].push_back(std::move(memory.log));
+  memory.log.TruncateAfter(memory.acknowledged_end);
+  if (memory.acknowledged_end > LogIndex()) {
+    lost_logs_[death.node].push_back(std::move(memory.log));
   }
 }
 
 void AmnesiaOracle::CheckVotes(NodeId node) {
-  const auto it = lost_.find(node);
-  if (it == lost_.end()) return;
+  const auto it = lost_logs_.find(node);
+  if (it == lost_logs_.end()) return;
   const std::optional<LogPosition> from =
       probe_->ElectionOf(node).min_log_for_vote;
   if (!from) return;
-  ++checked_;
-  log_->Checked(Rule::kAmnesia);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kAmnesia);
   std::erase_if(it->second, [&](const TermRuns& acknowledged) {
-    const LogPosition owed = acknowledged.Common(committed_);
+    const LogPosition owed = acknowledged.LastCommonPosition(committed_log_);
     if (*from < owed) {
-      log_->Add(node, "amnesia",
-                absl::StrCat("would vote for any candidate",
-                             from->index == LogIndex()
-                                 ? ""
-                                 : " whose log reaches " + PositionText(*from),
-                             ", but before it lost its disk it had "
-                             "acknowledged ",
-                             PositionText(owed), ", which is committed"),
-                owed.index);
+      findings_->Add(
+          node, "amnesia",
+          absl::StrCat("would vote for any candidate",
+                       from->index == LogIndex()
+                           ? ""
+                           : " whose log reaches " + PositionText(*from),
+                       ", but before it lost its disk it had "
+                       "acknowledged ",
+                       PositionText(owed), ", which is committed"),
+          owed.index);
       return true;
     }
     // Stop checking a lost log once the commit index has reached its end.
-    return committed_.last().index >= acknowledged.last().index;
+    return committed_log_.last().index >= acknowledged.last().index;
   });
-  if (it->second.empty()) lost_.erase(it);
+  if (it->second.empty()) lost_logs_.erase(it);
 }
 
 }  // namespace wringer::sim

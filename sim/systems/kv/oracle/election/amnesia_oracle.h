@@ -30,11 +30,12 @@ namespace wringer::sim {
 class AmnesiaOracle final : public Oracle {
  public:
   AmnesiaOracle(const ReplicaProbe* probe, FindingLog* log)
-      : probe_(probe), log_(log) {}
+      : probe_(probe), findings_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
-  void OnPromise(const replica::PromisingMessageSent& sent) override;
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override;
+  void OnPromise(const replica::PromiseSent& sent) override;
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeath(const NodeCrashEvent& death) override;
   // A corrupted disk may lose entries before a later wipe, so stop tracking the
@@ -42,35 +43,35 @@ class AmnesiaOracle final : public Oracle {
   void OnDiskCorrupted(NodeId node) override { current_logs_[node] = {}; }
   // The node may now have an old copy of its disk, which shows no sign of the
   // wipe. So stop checking its votes.
-  void OnSilentLoss(NodeId node) override { lost_.erase(node); }
+  void OnSilentLoss(NodeId node) override { lost_logs_.erase(node); }
   void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void AfterEvent(NodeId node, const replication::Status*) {
     if (has_pending_checks()) CheckVotes(node);
   }
 
   // Whether a node has lost its disk and its votes must still be checked.
-  bool has_pending_checks() const { return enabled_ && !lost_.empty(); }
+  bool has_pending_checks() const { return enabled_ && !lost_logs_.empty(); }
 
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kAmnesia}, why);
+    findings_->TurnOff({Rule::kAmnesia}, why);
   }
 
   void CheckVotes(NodeId node);
 
   struct AcknowledgedLog {
-    TermRuns log;       // as appended
-    LogIndex promised;  // end of the part that it acknowledged
+    TermRuns log;               // as appended
+    LogIndex acknowledged_end;  // end of the part that it acknowledged
   };
 
   bool enabled_ = true;
   const ReplicaProbe* const probe_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   ByNode<AcknowledgedLog> current_logs_;
   // For each node that lost its disk: the acknowledged part of its lost logs.
-  std::map<NodeId, std::vector<TermRuns>> lost_;
-  TermRuns committed_;
+  std::map<NodeId, std::vector<TermRuns>> lost_logs_;
+  TermRuns committed_log_;
 };
 
 }  // namespace wringer::sim

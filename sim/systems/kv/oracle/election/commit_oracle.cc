@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t kMaxNodesForPairCheck = 10;
 
 // Returns a predicate that tells whether bit i of `set` is set.
-auto In(std::uint64_t set) {
+auto InBitmask(std::uint64_t set) {
   return [set](std::size_t i) { return ((set >> i) & 1) != 0; };
 }
 
@@ -24,8 +24,8 @@ bool SameVoters(const replication::Status& a, const replication::Status& b) {
 }
 
 // A position covered by a snapshot counts as held.
-bool Holds(const replication::LogView& log, const LogPosition& position) {
-  return position.index <= log.base().index || log.Holds(position);
+bool LogContains(const replication::LogView& log, const LogPosition& position) {
+  return position.index <= log.base().index || log.Contains(position);
 }
 
 }  // namespace
@@ -35,44 +35,45 @@ void CommitOracle::AfterEvent(NodeId node, const replication::Status* status) {
   if (status != nullptr && status->commit > committed_.index) {
     const replication::LogView& log = *probe_->ElectionOf(node).log;
     const Term term = log.TermAt(status->commit);
-    if (term >= first_term_) {
+    if (term >= min_checked_term_) {
       committed_ = {term, status->commit};
       committed_by_ = node;
-      changed_ = true;
+      needs_check_ = true;
     }
-  } else if (status != nullptr && WasLost(node, *status)) {
+  } else if (status != nullptr && CommitWasLost(node, *status)) {
     committed_ = {status->term, status->commit};
     committed_by_ = node;
   }
-  if (changed_ && committed_ != LogPosition()) Check();
-  changed_ = false;
+  if (needs_check_ && committed_ != LogPosition()) Check();
+  needs_check_ = false;
 }
 
 // If a damaged disk lost entries and its node could not notice (a "silent
 // loss"), a leader may have been elected without the last committed entry. Once
 // this leader has committed an entry of its own term, the old entry is lost
 // forever.
-bool CommitOracle::WasLost(NodeId node,
-                           const replication::Status& status) const {
+bool CommitOracle::CommitWasLost(NodeId node,
+                                 const replication::Status& status) const {
   if (status.term <= committed_.term || status.commit >= committed_.index) {
     return false;
   }
-  if (!LostSilently()) return false;
+  if (!SilentLossReachedCommit()) return false;
   const replication::LogView& log = *probe_->ElectionOf(node).log;
   return log.TermAt(status.commit) == status.term;
 }
 
 // True if a node may have silently lost the last committed entry. A leader of a
 // later term may then lack that entry, and may have replaced it on other nodes.
-bool CommitOracle::LostSilently() const {
-  return absl::c_any_of(
-      nodes_, [this](NodeId one) { return losses_->Of(one) >= committed_; });
+bool CommitOracle::SilentLossReachedCommit() const {
+  return absl::c_any_of(nodes_, [this](NodeId one) {
+    return silent_losses_->LogEndBeforeLoss(one) >= committed_;
+  });
 }
 
 void CommitOracle::Check() {
-  ++checked_;
-  log_->Checked(Rule::kCommit);
-  log_->Checked(Rule::kQuorum);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kCommit);
+  findings_->MarkChecked(Rule::kQuorum);
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     voter_states_[i] = {probe_->StatusOf(nodes_[i]),
                         probe_->ElectionOf(nodes_[i])};
@@ -81,23 +82,25 @@ void CommitOracle::Check() {
     const VoterState& candidate = voter_states_[i];
     if (candidate.status == nullptr || !candidate.election.may_lead) continue;
     const replication::LogView& log = *candidate.election.log;
-    if (Holds(log, committed_)) continue;
-    if (log.last().term > committed_.term && LostSilently()) continue;
+    if (LogContains(log, committed_)) continue;
+    if (log.last().term > committed_.term && SilentLossReachedCommit())
+      continue;
     const NodeId node = nodes_[i];
     const auto votes = [&](std::size_t voter) {
-      return VotesFor(voter, i) && !Lost(voter) &&
-             log.last() >= losses_->Of(nodes_[voter]);
+      return VotesFor(voter, i) && !LostCommittedEntry(voter) &&
+             log.last() >= silent_losses_->LogEndBeforeLoss(nodes_[voter]);
     };
-    if (!Majority(*candidate.status, votes)) continue;
-    log_->Add(node, "commit",
-              absl::StrCat("could be elected by ", Names(votes),
-                           log.last().index == LogIndex()
-                               ? ", although its log is empty"
-                               : ", although its log ends at " +
-                                     PositionText(log.last()),
-                           " and lacks ", PositionText(committed_), ", which ",
-                           NodeName(committed_by_), " committed"),
-              committed_.index);
+    if (!IsMajority(*candidate.status, votes)) continue;
+    findings_->Add(
+        node, "commit",
+        absl::StrCat(
+            "could be elected by ", VoterNames(votes),
+            log.last().index == LogIndex()
+                ? ", although its log is empty"
+                : ", although its log ends at " + PositionText(log.last()),
+            " and lacks ", PositionText(committed_), ", which ",
+            NodeName(committed_by_), " committed"),
+        committed_.index);
   }
   CheckCompetingCandidates();
 }
@@ -106,13 +109,15 @@ void CommitOracle::CheckCompetingCandidates() {
   if (nodes_.size() > kMaxNodesForPairCheck || AgreeOnVoters()) return;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     for (std::size_t j = i + 1; j < nodes_.size(); ++j) {
-      const std::optional<Votes> votes = FindVotesElectingBoth(i, j);
+      const std::optional<VoteSplit> votes = FindVotesElectingBoth(i, j);
       if (!votes) continue;
-      log_->Add(
+      findings_->Add(
           nodes_[i], "quorum",
-          absl::StrCat("could be elected by ", Names(In(votes->one)),
-                       ", while ", NodeName(nodes_[j]), " could be elected by ",
-                       Names(In(votes->other)), " in the same term"));
+          absl::StrCat("could be elected by ",
+                       VoterNames(InBitmask(votes->first_voters)), ", while ",
+                       NodeName(nodes_[j]), " could be elected by ",
+                       VoterNames(InBitmask(votes->second_voters)),
+                       " in the same term"));
     }
   }
 }
@@ -129,7 +134,7 @@ bool CommitOracle::AgreeOnVoters() const {
   return true;
 }
 
-std::optional<CommitOracle::Votes> CommitOracle::FindVotesElectingBoth(
+std::optional<CommitOracle::VoteSplit> CommitOracle::FindVotesElectingBoth(
     std::size_t one, std::size_t other) const {
   const replication::Status* const a = voter_states_[one].status;
   const replication::Status* const b = voter_states_[other].status;
@@ -143,9 +148,11 @@ std::optional<CommitOracle::Votes> CommitOracle::FindVotesElectingBoth(
   // Try every split of the voters that would vote for either candidate.
   std::uint64_t part = either;
   while (true) {
-    const Votes votes{.one = (for_one & ~either) | part,
-                      .other = (for_other & ~either) | (either & ~part)};
-    if (Majority(*a, In(votes.one)) && Majority(*b, In(votes.other))) {
+    const VoteSplit votes{
+        .first_voters = (for_one & ~either) | part,
+        .second_voters = (for_other & ~either) | (either & ~part)};
+    if (IsMajority(*a, InBitmask(votes.first_voters)) &&
+        IsMajority(*b, InBitmask(votes.second_voters))) {
       return votes;
     }
     if (part == 0) return {};
@@ -159,9 +166,9 @@ bool CommitOracle::VotesFor(std::size_t voter, std::size_t candidate) const {
          *floor <= voter_states_[candidate].election.log->last();
 }
 
-bool CommitOracle::Lost(std::size_t voter) const {
-  return losses_->Of(nodes_[voter]) >= committed_ &&
-         !Holds(*voter_states_[voter].election.log, committed_);
+bool CommitOracle::LostCommittedEntry(std::size_t voter) const {
+  return silent_losses_->LogEndBeforeLoss(nodes_[voter]) >= committed_ &&
+         !LogContains(*voter_states_[voter].election.log, committed_);
 }
 
 std::uint64_t CommitOracle::VotersFor(std::size_t candidate) const {
@@ -173,8 +180,8 @@ std::uint64_t CommitOracle::VotersFor(std::size_t candidate) const {
   return votes;
 }
 
-bool CommitOracle::Majority(const replication::Status& status,
-                            VotesOf votes) const {
+bool CommitOracle::IsMajority(const replication::Status& status,
+                              VoterPredicate votes) const {
   for (const auto* set : {&status.voters, &status.voters_next}) {
     std::size_t won = 0;
     for (std::size_t i = 0; i < nodes_.size(); ++i) {
@@ -186,7 +193,7 @@ bool CommitOracle::Majority(const replication::Status& status,
   return true;
 }
 
-std::string CommitOracle::Names(VotesOf votes) const {
+std::string CommitOracle::VoterNames(VoterPredicate votes) const {
   std::string names;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
     if (!votes(i)) continue;

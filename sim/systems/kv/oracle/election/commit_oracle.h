@@ -39,24 +39,26 @@ class CommitOracle final : public Oracle {
       : nodes_(std::move(nodes)),
         voter_states_(nodes_.size()),
         probe_(probe),
-        losses_(losses),
-        log_(log) {}
+        silent_losses_(losses),
+        findings_(log) {}
 
-  void OnServing(const replica::ReplicaView&) override { changed_ = true; }
-  void OnRole(const replica::RoleChanged&) override { changed_ = true; }
+  void OnServing(const replica::ReplicaView&) override { needs_check_ = true; }
+  void OnRoleChanged(const replica::RoleChanged&) override {
+    needs_check_ = true;
+  }
   void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   // The group has lost the committed entries for good. A later restore may
   // bring them back to a replica, but no candidate needs them any more.
   void OnEntriesLost(Term term) override {
     committed_ = {};
-    first_term_ = term;
+    min_checked_term_ = term;
   }
   void AfterEvent(NodeId node, const replication::Status* status);
 
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kCommit, Rule::kQuorum}, why);
+    findings_->TurnOff({Rule::kCommit, Rule::kQuorum}, why);
   }
 
   struct VoterState {
@@ -64,42 +66,43 @@ class CommitOracle final : public Oracle {
     replication::ElectionView election;
   };
 
-  bool WasLost(NodeId node, const replication::Status& status) const;
-  bool LostSilently() const;
+  bool CommitWasLost(NodeId node, const replication::Status& status) const;
+  bool SilentLossReachedCommit() const;
   void Check();
   void CheckCompetingCandidates();
   bool AgreeOnVoters() const;
   // Bit masks of the nodes that vote for each of two candidates.
   // FindVotesElectingBoth returns nullopt if no split of the votes elects both.
-  struct Votes {
-    std::uint64_t one = 0;
-    std::uint64_t other = 0;
+  struct VoteSplit {
+    std::uint64_t first_voters = 0;
+    std::uint64_t second_voters = 0;
   };
-  std::optional<Votes> FindVotesElectingBoth(std::size_t one,
-                                             std::size_t other) const;
-  using VotesOf = absl::FunctionRef<bool(std::size_t voter)>;
+  std::optional<VoteSplit> FindVotesElectingBoth(std::size_t one,
+                                                 std::size_t other) const;
+  using VoterPredicate = absl::FunctionRef<bool(std::size_t voter)>;
   // `voter` and `candidate` are indexes into nodes_ and voter_states_.
   bool VotesFor(std::size_t voter, std::size_t candidate) const;
   // Whether the voter's corrupted disk silently lost the committed entry, and
   // the voter has not received it again.
-  bool Lost(std::size_t voter) const;
+  bool LostCommittedEntry(std::size_t voter) const;
   // Bit i is set if nodes_[i] would vote for nodes_[candidate].
   std::uint64_t VotersFor(std::size_t candidate) const;
   // Whether `votes` contain a majority of each voter set in `status`.
-  bool Majority(const replication::Status& status, VotesOf votes) const;
-  std::string Names(VotesOf votes) const;
+  bool IsMajority(const replication::Status& status,
+                  VoterPredicate votes) const;
+  std::string VoterNames(VoterPredicate votes) const;
 
   bool enabled_ = true;
   const std::vector<NodeId> nodes_;  // ascending
   // Parallel to nodes_; valid while Check runs.
   std::vector<VoterState> voter_states_;
   const ReplicaProbe* const probe_;
-  const SilentLosses* const losses_;
-  FindingLog* const log_;
+  const SilentLosses* const silent_losses_;
+  FindingLog* const findings_;
   LogPosition committed_;  // the greatest commit position of any replica
   NodeId committed_by_;
-  Term first_term_;       // commits of entries of earlier terms are ignored
-  bool changed_ = false;  // a role or replica changed in the current event
+  Term min_checked_term_;     // commits of entries of earlier terms are ignored
+  bool needs_check_ = false;  // a role or replica changed in the current event
 };
 
 }  // namespace wringer::sim

@@ -10,7 +10,7 @@
 
 namespace wringer::sim {
 
-void MajorityOracle::OnRole(const replica::RoleChanged& role) {
+void MajorityOracle::OnRoleChanged(const replica::RoleChanged& role) {
   if (role.role != replication::Role::kLeader) {
     leaders_.erase(role.node);
     return;
@@ -26,10 +26,10 @@ void MajorityOracle::AfterLeaderEvent(NodeId node,
                                       const replication::Status* status) {
   const auto it = leaders_.find(node);
   if (it == leaders_.end()) return;
-  std::deque<Append>& open = it->second.open;
-  const LogIndex last = status->last.index;
+  std::deque<Append>& open = it->second.uncommitted_appends;
+  const LogIndex last = status->last_log.index;
   if (witness_ != kNoNode && (open.empty() || open.back().last < last)) {
-    open.push_back({last, world_->scenario_now(), WitnessNeeded()});
+    open.push_back({last, world_->scenario_now(), WitnessNeededCount()});
   }
   if (status->commit <= it->second.commit) return;
   Check(node, *status, &it->second);
@@ -38,18 +38,18 @@ void MajorityOracle::AfterLeaderEvent(NodeId node,
 
 void MajorityOracle::Check(NodeId node, const replication::Status& status,
                            Leader* leader) {
-  ++checked_;
-  log_->Checked(Rule::kMajority);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kMajority);
   const LogIndex index = status.commit;
   const LogPosition entry{TermAt(node, index), index};
   Voters& voters = leader->voters;
   Voters before;
-  if (voters.now.empty() || voters.version != status.voters_version) {
+  if (voters.current.empty() || voters.version != status.voters_version) {
     before = std::exchange(
         voters, {status.voters_version, status.voters, status.voters_next});
   }
   const auto counted = [&] {
-    return Majority(voters, entry) || Majority(before, entry);
+    return MajorityHolds(voters, entry) || MajorityHolds(before, entry);
   };
   ReadDurablePosition(node);  // a leader sends no acknowledgement to itself
   if (!counted()) ReadAllDurablePositions();
@@ -58,35 +58,37 @@ void MajorityOracle::Check(NodeId node, const replication::Status& status,
     return;
   }
   std::string holders;
-  for (const auto* set : {&voters.now, &voters.next}) {
+  for (const auto* set : {&voters.current, &voters.next}) {
     for (const NodeId voter : *set) {
       if (!Holds(voter, entry)) continue;
       absl::StrAppend(&holders, holders.empty() ? "" : ", ", NodeName(voter));
     }
   }
-  log_->Add(node, "majority",
-            absl::StrCat(
-                "committed ", PositionText(entry), ", which ",
-                holders.empty() ? "no voter" : "only " + holders,
-                " ever stored durably (", Pluralize(voters.now.size(), "voter"),
-                voters.next.empty()
-                    ? ""
-                    : absl::StrCat(", changing to ", voters.next.size()),
-                ")"),
-            index);
+  findings_->Add(
+      node, "majority",
+      absl::StrCat("committed ", PositionText(entry), ", which ",
+                   holders.empty() ? "no voter" : "only " + holders,
+                   " ever stored durably (",
+                   Pluralize(voters.current.size(), "voter"),
+                   voters.next.empty()
+                       ? ""
+                       : absl::StrCat(", changing to ", voters.next.size()),
+                   ")"),
+      index);
 }
 
 void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
                                   Leader* leader) {
   constexpr Nanos kNew = 20 * kMillisecond;
-  std::deque<Append>& open = leader->open;
+  std::deque<Append>& open = leader->uncommitted_appends;
   while (!open.empty() && open.front().last < entry.index) open.pop_front();
-  if (open.empty() || WitnessNeeded() > open.front().needed) return;
+  if (open.empty() || WitnessNeededCount() > open.front().witness_needed_count)
+    return;
   if (world_->scenario_now() - open.front().at > kNew) return;
   ReadAllDurablePositions();
   const LogPosition before{TermAt(node, leader->commit), leader->commit};
   std::size_t holders = 0;
-  for (const NodeId voter : leader->voters.now) {
+  for (const NodeId voter : leader->voters.current) {
     if (voter == witness_) continue;
     if (Holds(voter, entry)) {
       ++holders;
@@ -94,8 +96,8 @@ void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
       return;
     }
   }
-  if (holders >= leader->voters.now.size() / 2 + 1) return;
-  log_->Add(
+  if (holders >= leader->voters.current.size() / 2 + 1) return;
+  findings_->Add(
       node, "majority",
       absl::StrCat("committed log entry ", entry.index.value(),
                    " with the vote of the witness ", NodeName(witness_),
@@ -104,9 +106,10 @@ void MajorityOracle::CheckWitness(NodeId node, LogPosition entry,
       entry.index);
 }
 
-bool MajorityOracle::Majority(const Voters& voters, LogPosition entry) const {
-  if (voters.now.empty()) return false;
-  for (const auto* set : {&voters.now, &voters.next}) {
+bool MajorityOracle::MajorityHolds(const Voters& voters,
+                                   LogPosition entry) const {
+  if (voters.current.empty()) return false;
+  for (const auto* set : {&voters.current, &voters.next}) {
     const auto held = absl::c_count_if(
         *set, [&](NodeId voter) { return Holds(voter, entry); });
     if (!set->empty() && std::size_t(held) < set->size() / 2 + 1) return false;

@@ -41,9 +41,9 @@ class MajorityOracle final : public DurableLogTracker {
       : DurableLogTracker(std::move(nodes), probe),
         witness_(world == nullptr ? kNoNode : promises.witness),
         world_(world),
-        log_(log) {}
+        findings_(log) {}
 
-  void OnRole(const replica::RoleChanged& role) override;
+  void OnRoleChanged(const replica::RoleChanged& role) override;
   void OnDeath(const NodeCrashEvent& death) override {
     leaders_.erase(death.node);
   }
@@ -57,32 +57,32 @@ class MajorityOracle final : public DurableLogTracker {
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kMajority}, why);
+    findings_->TurnOff({Rule::kMajority}, why);
   }
 
   // `next` is empty, except in a joint configuration.
   struct Voters {
     std::uint64_t version = 0;
-    std::vector<NodeId> now;
+    std::vector<NodeId> current;
     std::vector<NodeId> next;
   };
   // Used with a witness: the last index of a leader's log, the time when it was
-  // appended, and WitnessNeeded() at that time.
+  // appended, and WitnessNeededCount() at that time.
   struct Append {
     LogIndex last;
     Nanos at = 0;
-    std::uint64_t needed = 0;
+    std::uint64_t witness_needed_count = 0;
   };
   struct Leader {
     LogIndex commit;
     Voters voters;  // voters at its last commit; empty before the first
-    std::deque<Append> open{};
+    std::deque<Append> uncommitted_appends{};
   };
 
   void AfterLeaderEvent(NodeId node, const replication::Status* status);
   void Check(NodeId node, const replication::Status& status, Leader* leader);
-  bool Majority(const Voters& voters, LogPosition entry) const;
-  std::uint64_t WitnessNeeded() const {
+  bool MajorityHolds(const Voters& voters, LogPosition entry) const;
+  std::uint64_t WitnessNeededCount() const {
     return world_->mark_counts[std::size_t(Mark::kRaftWitnessNeeded)];
   }
   void CheckWitness(NodeId node, LogPosition entry, Leader* leader);
@@ -90,7 +90,7 @@ class MajorityOracle final : public DurableLogTracker {
   bool enabled_ = true;
   const NodeId witness_;
   const World* const world_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   std::map<NodeId, Leader> leaders_;
 };
 

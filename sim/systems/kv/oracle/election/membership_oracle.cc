@@ -41,8 +41,8 @@ void MembershipOracle::OnAppended(const replica::EntriesAppended& appended) {
     replication::VoterSets& sets = members.voters;
     Voters voters{std::move(sets.incoming), {}, false};
     if (sets.joint()) {
-      voters.next = std::move(voters.now);
-      voters.now = std::move(sets.outgoing);
+      voters.next = std::move(voters.current);
+      voters.current = std::move(sets.outgoing);
     }
     changes_.emplace(std::pair(entry.index, entry.term), std::move(voters));
   }
@@ -61,10 +61,10 @@ auto MembershipOracle::VotersInLog(const replication::LogView& log) const
     const auto& [index, term] = it->first;
     const bool held = index < log.base().index
                           ? it->second.executed && term <= log.base().term
-                          : log.Holds({term, index});
+                          : log.Contains({term, index});
     if (held) return it->second;
   }
-  return first_;
+  return initial_voters_;
 }
 
 // True if the node is certainly a voter. It must be a voter in the last
@@ -75,7 +75,7 @@ bool MembershipOracle::IsCommittedMember(NodeId node) const {
     const auto in = [node](const std::vector<NodeId>& nodes) {
       return absl::c_linear_search(nodes, node);
     };
-    return in(voters.now) || in(voters.next);
+    return in(voters.current) || in(voters.next);
   };
   auto change = changes_.upper_bound({committed_, kLastTerm});
   while (change != changes_.begin()) {
@@ -83,18 +83,19 @@ bool MembershipOracle::IsCommittedMember(NodeId node) const {
     if (!votes(change->second)) return false;
     if (change->second.executed) return true;
   }
-  return votes(first_);
+  return votes(initial_voters_);
 }
 
 void MembershipOracle::OnDeleted(const replica::ReplicaDeleted& deleted) {
-  returned_.insert(deleted.node);
+  deleted_replicas_.insert(deleted.node);
   if (!enabled_) return;
-  log_->Checked(Rule::kDeparture);
+  findings_->MarkChecked(Rule::kDeparture);
   if (!IsCommittedMember(deleted.node)) return;
-  log_->Add(deleted.node, "departure",
-            absl::StrCat("deleted its replica of group ", deleted.group.value(),
-                         " while it was still a voter"),
-            committed_);
+  findings_->Add(
+      deleted.node, "departure",
+      absl::StrCat("deleted its replica of group ", deleted.group.value(),
+                   " while it was still a voter"),
+      committed_);
 }
 
 // A leader's commit index only grows. So if it is too small after the event,
@@ -107,20 +108,20 @@ void MembershipOracle::CheckChange(NodeId node,
   for (auto it = changes_.upper_bound({status.commit, kLastTerm});
        it != changes_.end(); ++it) {
     const auto& [index, term] = it->first;
-    if (index <= log.base().index || !log.Holds({term, index})) continue;
+    if (index <= log.base().index || !log.Contains({term, index})) continue;
     ++uncommitted;
     if (term == status.term) own = index;
   }
   if (own == LogIndex()) return;
-  log_->Checked(Rule::kChange);
+  findings_->MarkChecked(Rule::kChange);
   const bool in_term = log.TermAt(status.commit) == status.term;
   if (in_term && uncommitted == 1) return;
-  log_->Add(node, "change",
-            absl::StrCat(
-                "changed the membership at entry ", own.value(),
-                " before it had committed ",
-                in_term ? "the previous change" : "an entry of its own term"),
-            own);
+  findings_->Add(node, "change",
+                 absl::StrCat("changed the membership at entry ", own.value(),
+                              " before it had committed ",
+                              in_term ? "the previous change"
+                                      : "an entry of its own term"),
+                 own);
 }
 
 void MembershipOracle::AfterEvent(NodeId node,
@@ -128,31 +129,33 @@ void MembershipOracle::AfterEvent(NodeId node,
   if (!enabled_ || status == nullptr) return;
   committed_ = std::max(committed_, status->commit);
   if (status->role == replication::Role::kStarting) return;
-  Seen& seen = seen_[node];
-  if (seen.last == status->last &&
+  CheckedState& seen = last_checked_[node];
+  if (seen.last == status->last_log &&
       seen.voters_version == status->voters_version) {
     return;
   }
-  ++checked_;
-  log_->Checked(Rule::kVoters);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kVoters);
   if (seen.voters_version != status->voters_version && !changes_.empty() &&
       status->role == replication::Role::kLeader) {
     CheckChange(node, *status);
   }
-  seen = {status->last, status->voters_version};
-  const Voters& voters =
-      changes_.empty() ? first_ : VotersInLog(*probe_->ElectionOf(node).log);
-  // A node that rejoins starts with the current members, not with first_.
-  if (&voters == &first_ && returned_.contains(node)) return;
-  if (voters.now == status->voters && voters.next == status->voters_next) {
+  seen = {status->last_log, status->voters_version};
+  const Voters& voters = changes_.empty()
+                             ? initial_voters_
+                             : VotersInLog(*probe_->ElectionOf(node).log);
+  // A node that rejoins starts with the current members, not with
+  // initial_voters_.
+  if (&voters == &initial_voters_ && deleted_replicas_.contains(node)) return;
+  if (voters.current == status->voters && voters.next == status->voters_next) {
     return;
   }
-  log_->Add(node, "voters",
-            absl::StrCat("uses the voter set ",
-                         VotersText(status->voters, status->voters_next),
-                         ", but its log specifies ",
-                         VotersText(voters.now, voters.next)),
-            status->last.index);
+  findings_->Add(node, "voters",
+                 absl::StrCat("uses the voter set ",
+                              VotersText(status->voters, status->voters_next),
+                              ", but its log specifies ",
+                              VotersText(voters.current, voters.next)),
+                 status->last_log.index);
 }
 
 }  // namespace wringer::sim

@@ -33,7 +33,9 @@ class MembershipOracle final : public Oracle {
   // `nodes`: the initial voters, ascending.
   MembershipOracle(std::vector<NodeId> nodes, const ReplicaProbe* probe,
                    FindingLog* log)
-      : first_{std::move(nodes), {}, true}, probe_(probe), log_(log) {}
+      : initial_voters_{std::move(nodes), {}, true},
+        probe_(probe),
+        findings_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnApplied(const replica::EntryApplied& applied) override;
@@ -50,16 +52,16 @@ class MembershipOracle final : public Oracle {
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kChange, Rule::kDeparture, Rule::kVoters}, why);
+    findings_->TurnOff({Rule::kChange, Rule::kDeparture, Rule::kVoters}, why);
   }
 
   struct Voters {
-    std::vector<NodeId> now;
+    std::vector<NodeId> current;
     std::vector<NodeId> next;  // empty unless in a joint configuration
     bool executed = false;
   };
   // The state of a replica at its last check.
-  struct Seen {
+  struct CheckedState {
     LogPosition last;
     std::uint64_t voters_version = 0;
   };
@@ -70,13 +72,13 @@ class MembershipOracle final : public Oracle {
   bool IsCommittedMember(NodeId node) const;
 
   bool enabled_ = true;
-  const Voters first_;
+  const Voters initial_voters_;
   const ReplicaProbe* const probe_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   std::map<std::pair<LogIndex, Term>, Voters> changes_;
-  ByNode<Seen> seen_;
-  std::set<NodeId> returned_;  // nodes that deleted a replica
-  LogIndex committed_;         // the greatest commit index of any replica
+  ByNode<CheckedState> last_checked_;
+  std::set<NodeId> deleted_replicas_;  // nodes that deleted a replica
+  LogIndex committed_;  // the greatest commit index of any replica
 };
 
 }  // namespace wringer::sim

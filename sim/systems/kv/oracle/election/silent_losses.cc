@@ -4,17 +4,19 @@
 
 namespace wringer::sim {
 
-void SilentLosses::OnLog(NodeId node, LogPosition durable, LogPosition proven) {
+void SilentLosses::OnLogPositions(NodeId node, LogPosition durable,
+                                  LogPosition proven) {
   Disk& disk = disks_[node];
   disk.durable = durable;
-  disk.longest = std::max(disk.longest, durable);
-  disk.proven = proven > disk.maybe_undetected ? proven : LogPosition{};
+  disk.max_durable = std::max(disk.max_durable, durable);
+  disk.proven = proven > disk.maybe_undetected_end ? proven : LogPosition{};
 }
 
 void SilentLosses::OnDiskCorrupted(NodeId node) {
   Disk& disk = disks_[node];
   if (disk.corrupt) {
-    disk.maybe_undetected = std::max(disk.maybe_undetected, disk.proven);
+    disk.maybe_undetected_end =
+        std::max(disk.maybe_undetected_end, disk.proven);
     disk.proven = {};
   }
   disk.corrupt = true;
@@ -30,33 +32,36 @@ void SilentLosses::OnServing(const replica::ReplicaView& view) {
   // the node does not know that it had also promised later entries.
   const bool silent =
       disk.corrupt && found < disk.durable && found >= disk.proven;
-  if (silent) disk.lost = std::max(disk.lost, disk.durable);
+  if (silent)
+    disk.end_before_loss = std::max(disk.end_before_loss, disk.durable);
   if (silent) on_loss_(view.id);
   // If the disk went back to an older state, the node may also have forgotten a
   // loss that it had noticed earlier. So compare `found` with the longest log
   // that the node ever had.
   const bool hidden = std::exchange(disk.rolled_back, false) &&
-                      found < disk.longest && !view.replication->lost_data;
-  if (hidden) disk.lost = disk.longest;
+                      found < disk.max_durable && !view.replication->lost_data;
+  if (hidden) disk.end_before_loss = disk.max_durable;
   disk.corrupt = std::exchange(disk.corrupted_in_boot, false);
-  disk.maybe_undetected = {};
+  disk.maybe_undetected_end = {};
 }
 
 void SilentLosses::OnDeath(const NodeCrashEvent& death) {
   Disk& disk = disks_[death.node];
-  if (death.disk_wiped) disk.longest = std::exchange(disk, Disk()).longest;
+  if (death.disk_wiped)
+    disk.max_durable = std::exchange(disk, Disk()).max_durable;
   disk.corrupted_in_boot = false;
 }
 
-LogPosition SilentLosses::Of(NodeId node) const {
+LogPosition SilentLosses::LogEndBeforeLoss(NodeId node) const {
   const Disk* const disk = disks_.Find(node);
-  return disk != nullptr ? disk->lost : LogPosition{};
+  return disk != nullptr ? disk->end_before_loss : LogPosition{};
 }
 
-std::vector<NodeId> SilentLosses::Nodes() const {
+std::vector<NodeId> SilentLosses::NodesWithLoss() const {
   std::vector<NodeId> nodes;
   for (std::uint32_t i = 0; i < disks_.values().size(); ++i) {
-    if (disks_.values()[i].lost != LogPosition()) nodes.emplace_back(i);
+    if (disks_.values()[i].end_before_loss != LogPosition())
+      nodes.emplace_back(i);
   }
   return nodes;
 }

@@ -2,14 +2,15 @@
 // recovery cannot detect.
 //
 // Recovery detects corruption of an entry only if a later record proves that
-// the entry was durable (LogStore::proven). Corruption of entries without this
-// proof looks like a write that a crash interrupted. The node then restarts
-// with a shorter log, and votes for candidates that lack the lost entries. No
-// design with such a log can prevent this, so the commit oracle does not count
-// these votes.
+// the entry was durable (LogStore::loss_detectable_upto). Corruption of entries
+// without this proof looks like a write that a crash interrupted. The node then
+// restarts with a shorter log, and votes for candidates that lack the lost
+// entries. No design with such a log can prevent this, so the commit oracle
+// does not count these votes.
 //
 // A loss counts as silent in two cases:
-//  - A fault corrupted the disk, and only entries after LogStore::proven are
+//  - A fault corrupted the disk, and only entries after
+//  LogStore::loss_detectable_upto are
 //    missing.
 //  - A fault removed synced data and left no sign of it (OnSilentLoss), and the
 //    node restarts with a shorter log without noticing the loss.
@@ -39,29 +40,29 @@ class SilentLosses final : public Oracle {
   void OnSilentLoss(NodeId node) override { disks_[node].rolled_back = true; }
   // Reports how far the node's log is durable and proven. Call it after each
   // event in which the log may have changed.
-  void OnLog(NodeId node, LogPosition durable, LogPosition proven);
+  void OnLogPositions(NodeId node, LogPosition durable, LogPosition proven);
 
   // How far the log of `node` reached before its greatest silent loss; 0/0 if
   // there was none.
-  LogPosition Of(NodeId node) const;
+  LogPosition LogEndBeforeLoss(NodeId node) const;
   // All nodes with a silent loss, ascending.
-  std::vector<NodeId> Nodes() const;
+  std::vector<NodeId> NodesWithLoss() const;
 
  private:
   struct Disk {
-    LogPosition durable;  // this and `proven` are from the last OnLog
+    LogPosition durable;  // this and `proven` are from the last OnLogPositions
     LogPosition proven;
     // Set when the disk is corrupted a second time since the last start. That
     // corruption may have destroyed the record which proves that the entries up
     // to this position were durable.
-    LogPosition maybe_undetected;
+    LogPosition maybe_undetected_end;
     bool corrupt = false;  // since the last start
     // Corrupted during the current boot, maybe after recovery had read these
     // bytes.
     bool corrupted_in_boot = false;
     bool rolled_back = false;  // OnSilentLoss was called since the last start
-    LogPosition longest;       // the greatest `durable`, also on earlier disks
-    LogPosition lost;
+    LogPosition max_durable;   // the greatest `durable`, also on earlier disks
+    LogPosition end_before_loss;
   };
 
   const ReplicaProbe* const probe_;

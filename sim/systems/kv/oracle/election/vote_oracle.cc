@@ -11,25 +11,25 @@ constexpr std::size_t kVotesKept = 16;
 
 }  // namespace
 
-void VoteOracle::OnRole(const replica::RoleChanged& role) {
-  if (role.role == replication::Role::kLeader) elected_ = role.node;
+void VoteOracle::OnRoleChanged(const replica::RoleChanged& role) {
+  if (role.role == replication::Role::kLeader) new_leader_ = role.node;
 }
 
 void VoteOracle::Check(NodeId node, const replication::Status* status) {
   if (status == nullptr) {
-    elected_.reset();
+    new_leader_.reset();
     return;
   }
   Voter& voter = voters_[node];
   if (voter.term != status->term || voter.candidate != status->voted_for) {
-    Note(node, *status);
+    RecordVote(node, *status);
   }
-  if (voter.writing) NoteDurable(probe_->DurableMetaOf(node), &voter);
-  if (elected_ == node) CheckElected(node, *status);
-  elected_.reset();
+  if (voter.has_unsynced_vote) NoteDurable(probe_->DurableMetaOf(node), &voter);
+  if (new_leader_ == node) CheckElected(node, *status);
+  new_leader_.reset();
 }
 
-void VoteOracle::Note(NodeId node, const replication::Status& status) {
+void VoteOracle::RecordVote(NodeId node, const replication::Status& status) {
   Voter& voter = voters_[node];
   voter.term = status.term;
   voter.candidate = status.voted_for;
@@ -38,39 +38,40 @@ void VoteOracle::Note(NodeId node, const replication::Status& status) {
     if (vote.term != status.term || !vote.binding) continue;
     // This is not a new vote: the node has read it from disk at a boot.
     if (vote.candidate == status.voted_for) return;
-    log_->Add(
+    findings_->Add(
         node, "election",
         absl::StrCat("voted for ", NodeName(status.voted_for), " in term ",
                      status.term.value(), " after already voting for ",
                      NodeName(vote.candidate)));
   }
   if (voter.votes.size() == kVotesKept) voter.votes.erase(voter.votes.begin());
-  voter.votes.push_back(
-      {status.term, status.voted_for, probe_->ElectionOf(node).hard_state});
-  voter.writing = true;
+  voter.votes.push_back({status.term, status.voted_for,
+                         probe_->ElectionOf(node).hard_state_version});
+  voter.has_unsynced_vote = true;
 }
 
 void VoteOracle::NoteDurable(MetaVersion durable, Voter* voter) {
-  voter->writing = false;
+  voter->has_unsynced_vote = false;
   for (Vote& vote : voter->votes) {
     vote.durable |= durable >= vote.version;
-    voter->writing |= !vote.durable;
+    voter->has_unsynced_vote |= !vote.durable;
   }
 }
 
 void VoteOracle::CheckElected(NodeId leader,
                               const replication::Status& status) {
-  ++checked_;
-  log_->Checked(Rule::kElection);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kElection);
   for (const auto* set : {&status.voters, &status.voters_next}) {
     if (set->empty()) continue;
     const auto votes = absl::c_count_if(
         *set, [&](NodeId node) { return VotedFor(node, status.term, leader); });
     const std::size_t majority = set->size() / 2 + 1;
     if (static_cast<std::size_t>(votes) >= majority) continue;
-    log_->Add(leader, "election",
-              absl::StrCat("won term ", status.term.value(), " with only ",
-                           votes, " of ", set->size(), " votes persisted"));
+    findings_->Add(
+        leader, "election",
+        absl::StrCat("won term ", status.term.value(), " with only ", votes,
+                     " of ", set->size(), " votes persisted"));
   }
 }
 
@@ -81,7 +82,7 @@ bool VoteOracle::VotedFor(NodeId voter, Term term, NodeId candidate) {
   });
 }
 
-void VoteOracle::Release(NodeId node) {
+void VoteOracle::ReleaseVotes(NodeId node) {
   for (Vote& vote : voters_[node].votes) vote.binding = false;
 }
 
@@ -92,8 +93,8 @@ void VoteOracle::OnDeath(const NodeCrashEvent& death) {
   std::erase_if(voter.votes, [](const Vote& vote) { return !vote.durable; });
   voter.term = Term();
   voter.candidate = kNoNode;
-  voter.writing = false;
-  if (death.disk_wiped) Release(death.node);
+  voter.has_unsynced_vote = false;
+  if (death.disk_wiped) ReleaseVotes(death.node);
 }
 
 }  // namespace wringer::sim

@@ -22,11 +22,11 @@ namespace wringer::sim {
 class VoteOracle final : public Oracle {
  public:
   VoteOracle(const ReplicaProbe* probe, FindingLog* log)
-      : probe_(probe), log_(log) {}
+      : probe_(probe), findings_(log) {}
 
-  void OnRole(const replica::RoleChanged& role) override;
+  void OnRoleChanged(const replica::RoleChanged& role) override;
   void OnDeath(const NodeCrashEvent& death) override;
-  void OnDiskCorrupted(NodeId node) override { Release(node); }
+  void OnDiskCorrupted(NodeId node) override { ReleaseVotes(node); }
   void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void AfterEvent(NodeId node, const replication::Status* status) {
     if (!enabled_ || (status != nullptr && IsUnchanged(node, *status))) return;
@@ -36,7 +36,7 @@ class VoteOracle final : public Oracle {
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kElection}, why);
+    findings_->TurnOff({Rule::kElection}, why);
   }
 
   struct Vote {
@@ -49,31 +49,31 @@ class VoteOracle final : public Oracle {
   struct Voter {
     Term term;  // of the newest vote seen
     NodeId candidate;
-    std::vector<Vote> votes;  // its most recent votes
-    bool writing = false;     // one of the votes is not durable yet
+    std::vector<Vote> votes;         // its most recent votes
+    bool has_unsynced_vote = false;  // one of the votes is not durable yet
   };
 
   // Fast path: most events change neither a vote nor a leader.
   bool IsUnchanged(NodeId node, const replication::Status& status) const {
     const Voter* const voter = voters_.Find(node);
-    if (elected_.has_value() || voter == nullptr) return false;
-    return !voter->writing && voter->term == status.term &&
+    if (new_leader_.has_value() || voter == nullptr) return false;
+    return !voter->has_unsynced_vote && voter->term == status.term &&
            voter->candidate == status.voted_for;
   }
   void Check(NodeId node, const replication::Status* status);
-  void Note(NodeId node, const replication::Status& status);
+  void RecordVote(NodeId node, const replication::Status& status);
   // The node may have lost its votes, so it may vote again. The votes it gave
   // still count for their candidates.
-  void Release(NodeId node);
+  void ReleaseVotes(NodeId node);
   static void NoteDurable(MetaVersion durable, Voter* voter);
   void CheckElected(NodeId leader, const replication::Status& status);
   bool VotedFor(NodeId voter, Term term, NodeId candidate);
 
   bool enabled_ = true;
   const ReplicaProbe* const probe_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   ByNode<Voter> voters_;
-  std::optional<NodeId> elected_;  // elected in the current event
+  std::optional<NodeId> new_leader_;  // elected in the current event
 };
 
 }  // namespace wringer::sim

@@ -9,11 +9,11 @@
 namespace wringer::sim {
 
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 
 namespace {
 
-bool IsMerged(Slice key) { return key.find('/') != Slice::npos; }
+bool IsCounterOrSetKey(Slice key) { return key.find('/') != Slice::npos; }
 
 }  // namespace
 
@@ -25,38 +25,38 @@ void ConflictOracle::OnBoot(NodeId node, Incarnation) {
 
 void ConflictOracle::OnStoreChanged(const replica::StoreChanged& change) {
   if (change.space != replication::StoreSpace::kData) return;
-  Key& key = keys_[std::string(change.key)];
-  if (change.held == nullptr) {
-    const auto removed = key.held.find(change.node);
-    if (removed == key.held.end()) return;
-    key.collected.push_back(std::move(removed->second));
-    key.held.erase(removed);
+  KeyState& key = keys_[std::string(change.key)];
+  if (change.value == nullptr) {
+    const auto removed = key.stored_values.find(change.node);
+    if (removed == key.stored_values.end()) return;
+    key.purged_tombstones.push_back(std::move(removed->second));
+    key.stored_values.erase(removed);
     return;
   }
-  Held& held = key.held[change.node];
-  const Version& version = change.held->version;
+  StoredValue& held = key.stored_values[change.node];
+  const Version& version = change.value->version;
   if (version.node == change.node) {
-    key.before.try_emplace(version, held.version);
+    key.predecessors.try_emplace(version, held.version);
   }
   held.version = version;
-  if (!change.held->dots.empty()) {
+  if (!change.value->dots.empty()) {
     // Compare only within one boot, because a power loss may have erased
     // `held`.
     const bool same_boot = key.arrival_events.contains(change.node);
-    if (same_boot && !corrupt_.contains(change.node)) {
-      NoteDropped(held, *change.held, &key);
+    if (same_boot && !corrupt_nodes_.contains(change.node)) {
+      NoteDropped(held, *change.value, &key);
     }
-    held.known = replication::VersionVectorOf(*change.held);
-    held.value = *change.held;
-    for (const Version& one : replication::RegisterVersions(*change.held)) {
+    held.causal_context = replication::VersionVectorOf(*change.value);
+    held.value = *change.value;
+    for (const Version& one : replication::RegisterVersions(*change.value)) {
       key.arrival_events[change.node].try_emplace(one, world_->events_run());
     }
   }
-  if (IsMerged(change.key)) held.value = *change.held;
+  if (IsCounterOrSetKey(change.key)) held.value = *change.value;
 }
 
-void ConflictOracle::NoteDropped(const Held& held, const Versioned& next,
-                                 Key* key) {
+void ConflictOracle::NoteDropped(const StoredValue& held,
+                                 const VersionedValue& next, KeyState* key) {
   const std::vector<Version> left = replication::RegisterVersions(next);
   VersionVector known = replication::VersionVectorOf(next);
   for (const Version& value : replication::RegisterVersions(held.value)) {
@@ -67,42 +67,43 @@ void ConflictOracle::NoteDropped(const Held& held, const Versioned& next,
 
 void ConflictOracle::OnWriteAcknowledged(
     const replica::WriteAcknowledged& answer) {
-  keys_[std::string(answer.key)].answered.push_back(answer.version);
+  keys_[std::string(answer.key)].acknowledged.push_back(answer.version);
 }
 
 void ConflictOracle::OnDeath(const NodeCrashEvent& death) {
   if (!death.disk_wiped) return;
-  corrupt_.insert(death.node);
-  for (auto& [name, key] : keys_) key.held.erase(death.node);
+  corrupt_nodes_.insert(death.node);
+  for (auto& [name, key] : keys_) key.stored_values.erase(death.node);
 }
 
-ConflictOracle::Seen ConflictOracle::SeenAtEnd(const Key& key) {
-  Seen seen;
+ConflictOracle::CausalHistory ConflictOracle::FinalCausalHistory(
+    const KeyState& key) {
+  CausalHistory seen;
   const auto learn = [&seen](NodeId node, std::uint64_t time) {
     std::uint64_t& known = seen.newest[node];
     known = std::max(known, time);
   };
-  const auto look = [&](const Held& held) {
-    seen.dots |= !held.known.empty();
-    for (const auto& [node, time] : held.known) learn(node, time);
+  const auto look = [&](const StoredValue& held) {
+    seen.has_dots |= !held.causal_context.empty();
+    for (const auto& [node, time] : held.causal_context) learn(node, time);
     Version version = held.version;
-    if (!held.known.empty()) return learn(version.node, version.time);
-    while (version != Version() && seen.chain.insert(version).second) {
+    if (!held.causal_context.empty()) return learn(version.node, version.time);
+    while (version != Version() && seen.ancestors.insert(version).second) {
       learn(version.node, version.time);
-      const auto before = key.before.find(version);
-      version = before == key.before.end() ? Version() : before->second;
+      const auto before = key.predecessors.find(version);
+      version = before == key.predecessors.end() ? Version() : before->second;
     }
   };
-  for (const Held& held : key.collected) look(held);
-  for (const auto& [node, held] : key.held) look(held);
+  for (const StoredValue& held : key.purged_tombstones) look(held);
+  for (const auto& [node, held] : key.stored_values) look(held);
   return seen;
 }
 
-Versioned ConflictOracle::ValueAtEnd(const Key& key) {
-  Versioned value = key.held.begin()->second.value;
-  for (const auto& [node, held] : key.held) {
+VersionedValue ConflictOracle::ValueAtEnd(const KeyState& key) {
+  VersionedValue value = key.stored_values.begin()->second.value;
+  for (const auto& [node, held] : key.stored_values) {
     if (!held.value.dots.empty()) {
-      value = replication::Join(value, held.value);
+      value = replication::MergeVersioned(value, held.value);
     } else if (value.version < held.value.version) {
       value = held.value;
     }
@@ -110,25 +111,27 @@ Versioned ConflictOracle::ValueAtEnd(const Key& key) {
   return value;
 }
 
-std::uint64_t ConflictOracle::CountResurrected(const Key& key,
-                                               const CalledAt& called) const {
-  if (key.arrival_events.empty() || key.held.empty()) return 0;
+std::uint64_t ConflictOracle::CountResurrected(
+    const KeyState& key, const CallEventByOp& called) const {
+  if (key.arrival_events.empty() || key.stored_values.empty()) return 0;
   const std::vector<Version> left =
       replication::RegisterVersions(ValueAtEnd(key));
   const auto forgotten = [&](const Version& value) {
-    return absl::c_any_of(key.collected, [&](const Held& tombstone) {
-      const auto seen = tombstone.known.find(value.node);
-      return seen != tombstone.known.end() && seen->second >= value.time;
-    });
+    return absl::c_any_of(
+        key.purged_tombstones, [&](const StoredValue& tombstone) {
+          const auto seen = tombstone.causal_context.find(value.node);
+          return seen != tombstone.causal_context.end() &&
+                 seen->second >= value.time;
+        });
   };
   const auto replaced = [&](const Version& value) {
     return !forgotten(value) &&
-           absl::c_any_of(key.answered, [&](const Version& write) {
+           absl::c_any_of(key.acknowledged, [&](const Version& write) {
              const auto call = called.find(write.op);
              const auto store = key.arrival_events.find(write.node);
              if (write == value || call == called.end() ||
                  store == key.arrival_events.end() ||
-                 corrupt_.contains(write.node)) {
+                 corrupt_nodes_.contains(write.node)) {
                return false;
              }
              const auto arrival_events = store->second.find(value);
@@ -139,29 +142,30 @@ std::uint64_t ConflictOracle::CountResurrected(const Key& key,
   return std::uint64_t(absl::c_count_if(left, replaced));
 }
 
-WriteConflicts ConflictOracle::Count(const CalledAt& called) const {
+WriteConflicts ConflictOracle::CountConflicts(
+    const CallEventByOp& called) const {
   WriteConflicts count;
   for (const auto& [name, key] : keys_) {
-    if (IsMerged(name)) continue;
-    Seen seen = SeenAtEnd(key);
-    for (const Version& write : key.answered) {
-      ++count.answered;
+    if (IsCounterOrSetKey(name)) continue;
+    CausalHistory seen = FinalCausalHistory(key);
+    for (const Version& write : key.acknowledged) {
+      ++count.acknowledged;
       // A coordinator does not store a write that its next one has overtaken.
-      const bool known = seen.dots || !key.before.contains(write)
+      const bool known = seen.has_dots || !key.predecessors.contains(write)
                              ? seen.newest[write.node] >= write.time
-                             : seen.chain.contains(write);
+                             : seen.ancestors.contains(write);
       if (!known || key.dropped.contains(write)) ++count.lost;
     }
     count.dropped += key.dropped.size();
-    count.revived += CountResurrected(key, called);
+    count.resurrected += CountResurrected(key, called);
   }
   return count;
 }
 
-std::map<std::string, std::string> ConflictOracle::Merged() const {
+std::map<std::string, std::string> ConflictOracle::FinalMergedValues() const {
   std::map<std::string, std::string> values;
   for (const auto& [name, key] : keys_) {
-    if (!IsMerged(name) || key.held.empty()) continue;
+    if (!IsCounterOrSetKey(name) || key.stored_values.empty()) continue;
     values[name] = ValueAtEnd(key).value;
   }
   return values;

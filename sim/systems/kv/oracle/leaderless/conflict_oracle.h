@@ -43,58 +43,61 @@ class ConflictOracle final : public Oracle {
   explicit ConflictOracle(const World* world) : world_(world) {}
 
   void OnBoot(NodeId node, Incarnation) override;
-  void OnDiskCorrupted(NodeId node) override { corrupt_.insert(node); }
+  void OnDiskCorrupted(NodeId node) override { corrupt_nodes_.insert(node); }
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
   void OnDeath(const NodeCrashEvent& death) override;
 
   // `called` gives the event in which an acknowledged write was called.
-  using CalledAt = absl::flat_hash_map<OpId, std::uint64_t>;
-  WriteConflicts Count(const CalledAt& called) const;
+  using CallEventByOp = absl::flat_hash_map<OpId, std::uint64_t>;
+  WriteConflicts CountConflicts(const CallEventByOp& called) const;
   // Returns the final values of counters and sets, by key.
-  std::map<std::string, std::string> Merged() const;
+  std::map<std::string, std::string> FinalMergedValues() const;
 
  private:
   // For each node, the time of its newest write that a value has seen.
   using VersionVector = std::map<NodeId, std::uint64_t>;
-  struct Held {
+  struct StoredValue {
     replication::Version version;
-    VersionVector known;             // only for values with dots
-    replication::Versioned value{};  // set if with dots, a counter or a set
+    VersionVector causal_context;  // only for values with dots
+    // Set if with dots, a counter or a set.
+    replication::VersionedValue value{};
   };
-  struct Key {
-    std::map<NodeId, Held> held;  // by store
+  struct KeyState {
+    std::map<NodeId, StoredValue> stored_values;  // by store
     // For each write without dots: the version that its coordinator held
     // before.
-    std::map<replication::Version, replication::Version> before;
-    std::vector<replication::Version> answered;
+    std::map<replication::Version, replication::Version> predecessors;
+    std::vector<replication::Version> acknowledged;
     // For each store: the versions of the values that it held, and the event in
     // which each one arrived.
     std::map<NodeId, std::map<replication::Version, std::uint64_t>>
         arrival_events;
-    std::vector<Held> collected;  // removed tombstones
+    std::vector<StoredValue> purged_tombstones;  // removed tombstones
     std::set<replication::Version> dropped;
   };
 
   // What the final values of a key have seen.
-  struct Seen {
-    bool dots = false;
+  struct CausalHistory {
+    bool has_dots = false;
     VersionVector newest;
     // Without dots: these values, those that they replaced, and so on.
-    std::set<replication::Version> chain;
+    std::set<replication::Version> ancestors;
   };
 
-  static Seen SeenAtEnd(const Key& key);
+  static CausalHistory FinalCausalHistory(const KeyState& key);
   // Called when a store replaces `held` by `next`.
-  static void NoteDropped(const Held& held, const replication::Versioned& next,
-                          Key* key);
+  static void NoteDropped(const StoredValue& held,
+                          const replication::VersionedValue& next,
+                          KeyState* key);
   // The value that all stores will hold after they have exchanged their data.
-  static replication::Versioned ValueAtEnd(const Key& key);
-  std::uint64_t CountResurrected(const Key& key, const CalledAt& called) const;
+  static replication::VersionedValue ValueAtEnd(const KeyState& key);
+  std::uint64_t CountResurrected(const KeyState& key,
+                                 const CallEventByOp& called) const;
 
   const World* const world_;
-  StringMap<Key> keys_;
-  std::set<NodeId> corrupt_;  // nodes that lost data at some time
+  StringMap<KeyState> keys_;
+  std::set<NodeId> corrupt_nodes_;  // nodes that lost data at some time
 };
 
 }  // namespace wringer::sim

@@ -19,19 +19,19 @@ bool HintOracle::EverHeld(NodeId node, Slice key,
 
 void HintOracle::OnStoreChanged(const replica::StoreChanged& change) {
   if (change.space == StoreSpace::kHint) return OnHint(change);
-  if (change.held == nullptr) return;
+  if (change.value == nullptr) return;
   Version& ever =
       newest_ever_held_[NodeKey(change.node, std::string(change.key))];
-  ever = std::max(ever, change.held->version);
+  ever = std::max(ever, change.value->version);
 }
 
 void HintOracle::OnHint(const replica::StoreChanged& change) {
   const std::pair place(change.node,
                         NodeKey(change.owner, std::string(change.key)));
-  if (change.held != nullptr) {
+  if (change.value != nullptr) {
     Hint& hint = hints_[place];
-    if (hint.version != change.held->version) {
-      hint = {change.held->version, world_->now()};
+    if (hint.version != change.value->version) {
+      hint = {change.value->version, world_->now()};
     }
     return;
   }
@@ -39,10 +39,10 @@ void HintOracle::OnHint(const replica::StoreChanged& change) {
   if (at == hints_.end()) return;
   const Hint hint = at->second;
   hints_.erase(at);
-  log_->Checked(Rule::kHint);
+  findings_->MarkChecked(Rule::kHint);
   if (EverHeld(change.owner, change.key, hint.version)) return;
   if (world_->now() - hint.since >= guarantees_.hint_ttl / 2) return;
-  log_->AddAbout(
+  findings_->AddAbout(
       {change.key}, change.node, "hint",
       absl::StrCat("dropped its hint for ", NodeName(change.owner),
                    ", which never held that version of \"", change.key, "\""));
@@ -51,7 +51,9 @@ void HintOracle::OnHint(const replica::StoreChanged& change) {
 std::size_t HintOracle::RequiredCopies(
     const replica::WriteAcknowledged& answer) const {
   const wire::WriteLevel& level =
-      answer.given.kind == WriteLevelKind::kAny ? answer.asked : answer.given;
+      answer.delivered_level.kind == WriteLevelKind::kAny
+          ? answer.requested_level
+          : answer.delivered_level;
   switch (level.kind) {
     case WriteLevelKind::kAll:
       return guarantees_.n;
@@ -66,12 +68,13 @@ std::size_t HintOracle::RequiredCopies(
 }
 
 void HintOracle::OnWriteAcknowledged(const replica::WriteAcknowledged& answer) {
-  const bool any = answer.given.kind == WriteLevelKind::kAny;
-  if (any && answer.asked.kind != WriteLevelKind::kAny &&
-      !guarantees_.hints_count) {
-    log_->AddAbout({answer.key}, answer.node, "hint",
-                   absl::StrCat("counted hints for a write of \"", answer.key,
-                                "\" whose level counts only owners"));
+  const bool any = answer.delivered_level.kind == WriteLevelKind::kAny;
+  if (any && answer.requested_level.kind != WriteLevelKind::kAny &&
+      !guarantees_.hints_count_as_copies) {
+    findings_->AddAbout(
+        {answer.key}, answer.node, "hint",
+        absl::StrCat("counted hints for a write of \"", answer.key,
+                     "\" whose level counts only owners"));
     return;
   }
   std::size_t copies = 0;
@@ -82,7 +85,7 @@ void HintOracle::OnWriteAcknowledged(const replica::WriteAcknowledged& answer) {
   }
   const std::size_t need = RequiredCopies(answer);
   if (copies >= need) return;
-  log_->AddAbout(
+  findings_->AddAbout(
       {answer.key}, answer.node, "hint",
       absl::StrCat("acknowledged a write of \"", answer.key, "\" with ", copies,
                    copies == 1 ? " durable copy" : " durable copies",
@@ -91,10 +94,10 @@ void HintOracle::OnWriteAcknowledged(const replica::WriteAcknowledged& answer) {
 
 void HintOracle::OnDeath(const NodeCrashEvent& death) {
   NodeHistory& life = histories_[death.node];
-  life.before = mirror_->ItemsOf(death.node);
+  life.items_at_death = mirror_->ItemsOf(death.node);
   life.died = true;
-  life.corrupt |=
-      death.disk_wiped || (death.MayLackUnsynced() && !guarantees_.synced);
+  life.corrupt |= death.disk_wiped ||
+                  (death.MayHaveLostUnsyncedData() && !guarantees_.synced);
   // A wiped disk loses its hints. After other damage the boot reports again
   // which hints are left.
   if (!life.corrupt) return;
@@ -104,17 +107,17 @@ void HintOracle::OnDeath(const NodeCrashEvent& death) {
 
 void HintOracle::OnServing(const replica::ReplicaView& view) {
   const NodeHistory life = std::exchange(histories_[view.id], NodeHistory());
-  const bool lost_data = life.may_forget && view.replication != nullptr &&
+  const bool lost_data = life.may_lose_data && view.replication != nullptr &&
                          view.replication->lost_data;
   if (!life.died || life.corrupt || lost_data) return;
-  for (const auto& [key, before] : life.before) {
-    const StoreMirror::Held* now = mirror_->Find(view.id, key);
+  for (const auto& [key, before] : life.items_at_death) {
+    const StoreMirror::StoredVersion* now = mirror_->Find(view.id, key);
     // The tombstone may have been removed by garbage collection.
     if (now == nullptr && before.tombstone) continue;
     if (now != nullptr && now->version >= before.version) continue;
-    log_->AddAbout({key}, view.id, "store",
-                   absl::StrCat("restarted without the version of \"", key,
-                                "\" that had been durable"));
+    findings_->AddAbout({key}, view.id, "store",
+                        absl::StrCat("restarted without the version of \"", key,
+                                     "\" that had been durable"));
     break;
   }
 }

@@ -39,7 +39,7 @@ class HintOracle final : public Oracle {
   // and `log` must outlive the oracle.
   HintOracle(const CopyGuarantees& promises, StoreMirror* mirror,
              const World* world, FindingLog* log)
-      : guarantees_(promises), mirror_(mirror), world_(world), log_(log) {}
+      : guarantees_(promises), mirror_(mirror), world_(world), findings_(log) {}
 
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
@@ -49,18 +49,20 @@ class HintOracle final : public Oracle {
   // it may lose data without a report.
   void OnDiskCorrupted(NodeId node) override {
     histories_[node].corrupt |= !guarantees_.synced;
-    histories_[node].may_forget = true;
+    histories_[node].may_lose_data = true;
   }
   void OnSilentLoss(NodeId node) override { histories_[node].corrupt = true; }
   void OnServing(const replica::ReplicaView& view) override;
 
+  // Node, key.
  private:
-  using NodeKey = std::pair<NodeId, std::string>;  // node, key
+  using NodeKey = std::pair<NodeId, std::string>;
   struct NodeHistory {
-    StoreMirror::Items before;  // the store's contents at the last death
+    // The store's contents at the last death.
+    StoreMirror::Items items_at_death;
     bool died = false;
-    bool corrupt = false;     // the store may have lost data
-    bool may_forget = false;  // may lose data if it reports the loss
+    bool corrupt = false;        // the store may have lost data
+    bool may_lose_data = false;  // may lose data if it reports the loss
   };
   struct Hint {
     replication::Version version;
@@ -76,7 +78,7 @@ class HintOracle final : public Oracle {
   const CopyGuarantees guarantees_;
   StoreMirror* const mirror_;
   const World* const world_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   // The newest version that a node ever held durably.
   std::map<NodeKey, replication::Version> newest_ever_held_;
   // The hints that each node keeps, by owner and key.

@@ -36,16 +36,18 @@ namespace wringer::sim {
 
 class OverlapOracle final : public Oracle {
  public:
-  // The result that a client got. `called` and `answered` are the numbers of
-  // the simulator's events in which the operation was called and answered.
-  struct Answer {
+  // The result that a client got. `call_event` and `response_event` are the
+  // numbers of the simulator's events in which the operation was called and
+  // answered.
+  struct Response {
     OpId op;
     Slice key;
-    std::uint64_t called = 0;
-    std::uint64_t answered = 0;
+    std::uint64_t call_event = 0;
+    std::uint64_t response_event = 0;
     Nanos at = 0;
-    NodeId by{};  // the node that answered
-    OpId seen{};  // reads: the write whose version was returned; 0: none
+    NodeId responder{};  // the node that answered
+    // reads: the write whose version was returned; 0: none.
+    OpId observed_write{};
   };
 
   // `mirror` gives the owners of a key. A node keeps a tombstone for
@@ -57,33 +59,33 @@ class OverlapOracle final : public Oracle {
         tombstone_lifetime_(keeps_tombstones),
         mirror_(mirror),
         world_(world),
-        log_(log) {}
+        findings_(log) {}
 
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
   void OnDeath(const NodeCrashEvent& death) override {
-    const bool lost =
-        death.disk_wiped || (death.MayLackUnsynced() && !guarantees_.synced);
-    if (lost) Forget(death.node);
+    const bool lost = death.disk_wiped ||
+                      (death.MayHaveLostUnsyncedData() && !guarantees_.synced);
+    if (lost) ForgetCopiesOn(death.node);
   }
   void OnDiskCorrupted(NodeId node) override {
-    if (!guarantees_.synced) Forget(node);
-    corrupt_.insert(node);
+    if (!guarantees_.synced) ForgetCopiesOn(node);
+    corrupt_nodes_.insert(node);
   }
   void OnBoot(NodeId node, Incarnation) override {
-    if (corrupt_.erase(node) > 0) Forget(node);
+    if (corrupt_nodes_.erase(node) > 0) ForgetCopiesOn(node);
   }
-  void OnSilentLoss(NodeId node) override { Forget(node); }
-  void OnClockStep(NodeId node) override { NoteClock(node); }
+  void OnSilentLoss(NodeId node) override { ForgetCopiesOn(node); }
+  void OnClockStep(NodeId node) override { UpdateMaxWallTime(node); }
 
   // Call these after the load, once for each response. JudgeRead reports a read
   // that breaks the rule "overlap". It returns true if this check would have
   // caught a read that misses an acknowledged write.
-  bool JudgeRead(const Answer& read);
+  bool JudgeRead(const Response& read);
   // True if the write is newer than all writes that were acknowledged before it
   // was called, and some owner holds its version or a newer one. The second
   // condition is skipped if a tombstone of the key was ever removed.
-  bool JudgeWrite(const Answer& write) const;
+  bool JudgeWrite(const Response& write) const;
 
  private:
   using Version = replication::Version;
@@ -101,18 +103,20 @@ class OverlapOracle final : public Oracle {
     std::vector<VersionSince> min_readable;  // oldest version a read may return
     std::vector<VersionSince> acknowledged;  // newest acknowledged version
     // The events in which a tombstone was garbage collected.
-    std::vector<std::uint64_t> removals;
+    std::vector<std::uint64_t> purge_events;
   };
 
-  Copies& Of(Slice key);
+  Copies& CopiesOf(Slice key);
   // Returns the latest time that the wall clock of the node has ever shown.
-  Nanos NoteClock(NodeId node);
-  void CheckAge(const replica::StoreChanged& removal, const Copy& tombstone);
-  void Forget(NodeId node);
-  void Note(Copies* copies) const;
+  Nanos UpdateMaxWallTime(NodeId node);
+  void CheckTombstoneAge(const replica::StoreChanged& removal,
+                         const Copy& tombstone);
+  void ForgetCopiesOn(NodeId node);
+  void UpdateMinReadable(Copies* copies) const;
   Version VersionOf(OpId op) const;
   // Returns the version that was current at the end of event `at`.
-  static Version At(const std::vector<VersionSince>& values, std::uint64_t at);
+  static Version VersionAt(const std::vector<VersionSince>& values,
+                           std::uint64_t at);
   // Returns the oldest version that was current between the events `from` and
   // `to`.
   static Version OldestVersionBetween(const std::vector<VersionSince>& values,
@@ -122,10 +126,10 @@ class OverlapOracle final : public Oracle {
   const Nanos tombstone_lifetime_;
   StoreMirror* const mirror_;
   const World* const world_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   StringMap<Copies> keys_;
-  std::set<NodeId> corrupt_;        // nodes corrupted since their last boot
-  std::map<NodeId, Nanos> latest_;  // see NoteClock
+  std::set<NodeId> corrupt_nodes_;  // nodes corrupted since their last boot
+  std::map<NodeId, Nanos> max_wall_time_;  // see UpdateMaxWallTime
   // The greatest version that each write got. Never iterated.
   absl::flat_hash_map<OpId, Version> versions_;
 };

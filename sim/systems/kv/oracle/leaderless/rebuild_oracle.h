@@ -34,15 +34,15 @@ class RebuildOracle final : public Oracle {
   // checked, because rebuilt data may be lost again.
   RebuildOracle(std::size_t w, bool synced, StoreMirror* mirror,
                 FindingLog* log)
-      : w_(w), synced_(synced), mirror_(mirror), log_(log) {}
+      : write_quorum_(w), synced_(synced), mirror_(mirror), findings_(log) {}
 
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnStoreRead(const replica::StoreRead& read) override;
   void OnDeath(const NodeCrashEvent& death) override;
-  void OnDiskCorrupted(NodeId) override { expected_.clear(); }
+  void OnDiskCorrupted(NodeId) override { expected_versions_.clear(); }
 
  private:
-  struct Expected {
+  struct ExpectedVersion {
     replication::Version version;
     bool deleted = false;  // the node now holds a tombstone that is newer
   };
@@ -52,13 +52,13 @@ class RebuildOracle final : public Oracle {
   bool IsRecoverableByRebuild(NodeId node, Slice key,
                               const replication::Version& version);
 
-  const std::size_t w_;
+  const std::size_t write_quorum_;
   const bool synced_;
   StoreMirror* const mirror_;
-  FindingLog* const log_;
-  NodeId rebuilding_ = kNoNode;  // the last node that lost its disk
-  // The oldest version that `rebuilding_` may return, by key.
-  StringMap<Expected> expected_;
+  FindingLog* const findings_;
+  NodeId rebuilding_node_ = kNoNode;  // the last node that lost its disk
+  // The oldest version that `rebuilding_node_` may return, by key.
+  StringMap<ExpectedVersion> expected_versions_;
 };
 
 }  // namespace wringer::sim

@@ -10,7 +10,7 @@ namespace wringer::sim {
 using replication::StoreSpace;
 using replication::Version;
 
-StoreMirror::KeyState& StoreMirror::Key(Slice key) {
+StoreMirror::KeyState& StoreMirror::KeyStateOf(Slice key) {
   const auto at = keys_.find(key);
   if (at != keys_.end()) return at->second;
   KeyState& state = keys_[std::string(key)];
@@ -23,7 +23,7 @@ void StoreMirror::OnBoot(NodeId node, Incarnation) {
   Items gone;
   gone.swap(stores_[node].items);
   stores_[node].hints.clear();
-  for (const auto& [key, held] : gone) Compare(key, node, Version{});
+  for (const auto& [key, held] : gone) UpdateDivergence(key, node, Version{});
 }
 
 void StoreMirror::OnStoreChanged(const replica::StoreChanged& change) {
@@ -31,43 +31,43 @@ void StoreMirror::OnStoreChanged(const replica::StoreChanged& change) {
   std::string key(change.key);
   if (change.space == StoreSpace::kHint) {
     HintKey place(change.owner, std::move(key));
-    if (change.held == nullptr) {
+    if (change.value == nullptr) {
       store.hints.erase(place);
     } else {
-      store.hints[std::move(place)] = change.held->version;
+      store.hints[std::move(place)] = change.value->version;
     }
     return;
   }
-  if (change.held == nullptr) {
+  if (change.value == nullptr) {
     const auto removed = store.items.find(key);
     if (removed != store.items.end()) {
-      KeyState& state = Key(key);
-      const Held& held = removed->second;
+      KeyState& state = KeyStateOf(key);
+      const StoredVersion& held = removed->second;
       if (held.tombstone) {
-        state.collected = std::max(state.collected, held.version);
+        state.newest_purged = std::max(state.newest_purged, held.version);
       }
       store.items.erase(removed);
     }
   } else {
-    Held& held = store.items[std::move(key)];
-    if (held.version < change.held->version) ++newer_versions_;
-    held = {change.held->version, change.held->tombstone};
+    StoredVersion& held = store.items[std::move(key)];
+    if (held.version < change.value->version) ++version_advances_;
+    held = {change.value->version, change.value->tombstone};
   }
-  Compare(change.key, change.node,
-          change.held == nullptr ? Version{} : change.held->version);
+  UpdateDivergence(change.key, change.node,
+                   change.value == nullptr ? Version{} : change.value->version);
 }
 
 void StoreMirror::OnWriteAcknowledged(
     const replica::WriteAcknowledged& answer) {
-  KeyState& state = Key(answer.key);
-  state.answered.push_back(answer.version);
+  KeyState& state = KeyStateOf(answer.key);
+  state.acknowledged.push_back(answer.version);
   Version newest;
   for (const Copy& copy : state.copies) {
     if (copy.version == answer.version) return;
     newest = std::max(newest, copy.version);
   }
   if (answer.version < newest) {
-    superseded_.emplace_back(answer.version.op, newest.op);
+    superseded_writes_.emplace_back(answer.version.op, newest.op);
   }
 }
 
@@ -75,32 +75,34 @@ std::vector<OpId> StoreMirror::LostWrites(
     const std::set<NodeId>& nodes, const std::set<NodeId>& restored) const {
   std::vector<OpId> lost;
   for (const auto& [key, state] : keys_) {
-    Version newest = state.collected;
+    Version newest = state.newest_purged;
     for (const NodeId node : nodes) {
-      if (const Held* held = Find(node, key); held != nullptr) {
+      if (const StoredVersion* held = Find(node, key); held != nullptr) {
         newest = std::max(newest, held->version);
       }
     }
     for (const NodeId node : restored) {
       const Store* const store = stores_.Find(node);
-      if (store == nullptr || !store->copied.contains(key)) continue;
-      newest = std::max(newest, store->copied.at(key).version);
+      if (store == nullptr || !store->items_in_disk_copy.contains(key))
+        continue;
+      newest = std::max(newest, store->items_in_disk_copy.at(key).version);
     }
-    for (const Version& version : state.answered) {
+    for (const Version& version : state.acknowledged) {
       if (newest < version) lost.push_back(version.op);
     }
   }
   return lost;
 }
 
-void StoreMirror::Compare(Slice key, NodeId node, const Version& version) {
-  KeyState& state = Key(key);
+void StoreMirror::UpdateDivergence(Slice key, NodeId node,
+                                   const Version& version) {
+  KeyState& state = KeyStateOf(key);
   Version newest;
   for (std::size_t i = 0; i < state.owners.size(); ++i) {
     if (state.owners[i] == node) {
       const Version old = std::exchange(state.copies[i].version, version);
       if (old != Version{} && old < version)
-        superseded_.emplace_back(old.op, version.op);
+        superseded_writes_.emplace_back(old.op, version.op);
     }
     newest = std::max(newest, state.copies[i].version);
   }
@@ -110,7 +112,7 @@ void StoreMirror::Compare(Slice key, NodeId node, const Version& version) {
     divergent |= behind;
     if (behind == state.copies[i].behind) continue;
     state.copies[i].behind = behind;
-    std::size_t& keys = behind_[state.owners[i]];
+    std::size_t& keys = keys_behind_[state.owners[i]];
     behind ? ++keys : --keys;
   }
   if (divergent && !state.divergent) ++divergent_keys_;
@@ -118,7 +120,8 @@ void StoreMirror::Compare(Slice key, NodeId node, const Version& version) {
   state.divergent = divergent;
 }
 
-const StoreMirror::Held* StoreMirror::Find(NodeId node, Slice key) const {
+const StoreMirror::StoredVersion* StoreMirror::Find(NodeId node,
+                                                    Slice key) const {
   const Store* const store = stores_.Find(node);
   if (store == nullptr) return nullptr;
   const Items& items = store->items;
@@ -126,11 +129,11 @@ const StoreMirror::Held* StoreMirror::Find(NodeId node, Slice key) const {
   return at == items.end() ? nullptr : &at->second;
 }
 
-bool StoreMirror::Delivered(const Store& store,
-                            const std::set<NodeId>* owners) const {
+bool StoreMirror::HintsDeliveredFrom(const Store& store,
+                                     const std::set<NodeId>* owners) const {
   for (const auto& [key, version] : store.hints) {
     if (owners != nullptr && !owners->contains(key.first)) continue;
-    const Held* held = Find(key.first, key.second);
+    const StoredVersion* held = Find(key.first, key.second);
     if (held == nullptr || held->version < version) return false;
   }
   return true;
@@ -138,16 +141,16 @@ bool StoreMirror::Delivered(const Store& store,
 
 bool StoreMirror::HintsDelivered() const {
   return absl::c_all_of(stores_.values(), [this](const Store& s) {
-    return Delivered(s, nullptr);
+    return HintsDeliveredFrom(s, nullptr);
   });
 }
 
-bool StoreMirror::AgreeAmong(const std::set<NodeId>& nodes) const {
+bool StoreMirror::OwnersAgreeAmong(const std::set<NodeId>& nodes) const {
   for (const auto& [key, state] : keys_) {
     std::optional<Version> first;
     for (const NodeId owner : state.owners) {
       if (!nodes.contains(owner)) continue;
-      const Held* held = Find(owner, key);
+      const StoredVersion* held = Find(owner, key);
       const Version version = held == nullptr ? Version{} : held->version;
       if (version != first.value_or(version)) return false;
       first = version;
@@ -155,7 +158,7 @@ bool StoreMirror::AgreeAmong(const std::set<NodeId>& nodes) const {
   }
   return absl::c_all_of(nodes, [&](NodeId node) {
     const Store* const store = stores_.Find(node);
-    return store == nullptr || Delivered(*store, &nodes);
+    return store == nullptr || HintsDeliveredFrom(*store, &nodes);
   });
 }
 

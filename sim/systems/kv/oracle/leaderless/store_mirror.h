@@ -4,7 +4,7 @@
 //
 // The data and hints of a node are cleared when it boots, because the boot
 // reports everything it finds. The numbers of keys whose owners differ are
-// updated with every change, so Agree() and KeysBehind() are cheap.
+// updated with every change, so OwnersAgree() and KeysBehind() are cheap.
 #ifndef WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_STORE_MIRROR_H_
 #define WR_SIM_SYSTEMS_KV_ORACLE_LEADERLESS_STORE_MIRROR_H_
 
@@ -26,11 +26,11 @@ namespace wringer::sim {
 class StoreMirror final : public Oracle {
  public:
   using OwnersOf = std::function<std::vector<NodeId>(Slice key)>;
-  struct Held {
+  struct StoredVersion {
     replication::Version version;
     bool tombstone = false;
   };
-  using Items = StringMap<Held>;
+  using Items = StringMap<StoredVersion>;
   using HintKey = std::pair<NodeId, std::string>;  // owner, key
   using Hints = std::map<HintKey, replication::Version>;
 
@@ -42,38 +42,42 @@ class StoreMirror final : public Oracle {
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
 
   // True if, for every key ever stored, all owners hold the same version.
-  bool Agree() const { return divergent_keys_ == 0; }
+  bool OwnersAgree() const { return divergent_keys_ == 0; }
   // Counts the keys that `node` owns and for which another owner holds a newer
   // version.
   std::size_t KeysBehind(NodeId node) const {
-    const std::size_t* const keys = behind_.Find(node);
+    const std::size_t* const keys = keys_behind_.Find(node);
     return keys != nullptr ? *keys : 0;
   }
   // How often a node stored a newer version of a key, or found a key at a boot.
   // Grows while repair makes progress, and stops once the owners agree.
-  std::uint64_t newer_versions() const { return newer_versions_; }
+  std::uint64_t version_advances() const { return version_advances_; }
   // True if no remaining hint would change the data of its owner.
   bool HintsDelivered() const;
-  // Like Agree() && HintsDelivered(), but considers only the data of `nodes`
-  // and the hints that they keep for each other. Visits all keys.
-  bool AgreeAmong(const std::set<NodeId>& nodes) const;
+  // Like OwnersAgree() && HintsDelivered(), but considers only the data of
+  // `nodes` and the hints that they keep for each other. Visits all keys.
+  bool OwnersAgreeAmong(const std::set<NodeId>& nodes) const;
   // The acknowledged writes for which none of `nodes` holds that version of the
   // key or a newer one. A tombstone that expired and was removed counts as
-  // held. The `restored` nodes also hold what they had at their NoteCopied.
+  // held. The `restored` nodes also hold what they had at their NoteDiskCopied.
   std::vector<OpId> LostWrites(const std::set<NodeId>& nodes,
                                const std::set<NodeId>& restored = {}) const;
   // Pairs of writes of one key: the first gave way to the version of the
   // second. It is lost if the second had returned before it was called, as
   // happens with a clock that is ahead. Unlike LostWrites, no later write hides
   // that.
-  const std::vector<std::pair<OpId, OpId>>& superseded() const {
-    return superseded_;
+  const std::vector<std::pair<OpId, OpId>>& superseded_writes() const {
+    return superseded_writes_;
   }
   // Call it when the node's disk is copied, to be restored later.
-  void NoteCopied(NodeId node) { stores_[node].copied = stores_[node].items; }
-  const std::vector<NodeId>& Owners(Slice key) { return Key(key).owners; }
+  void NoteDiskCopied(NodeId node) {
+    stores_[node].items_in_disk_copy = stores_[node].items;
+  }
+  const std::vector<NodeId>& Owners(Slice key) {
+    return KeyStateOf(key).owners;
+  }
   // Null if the node holds no version of the key.
-  const Held* Find(NodeId node, Slice key) const;
+  const StoredVersion* Find(NodeId node, Slice key) const;
   const Items& ItemsOf(NodeId node) { return stores_[node].items; }
 
  private:
@@ -85,28 +89,30 @@ class StoreMirror final : public Oracle {
     std::vector<NodeId> owners;
     std::vector<Copy> copies;  // parallel to `owners`
     bool divergent = false;
-    replication::Version collected;              // the newest removed tombstone
-    std::vector<replication::Version> answered;  // acknowledged writes
+    replication::Version newest_purged;  // the newest removed tombstone
+    std::vector<replication::Version> acknowledged;  // acknowledged writes
   };
   struct Store {
     Items items;
     Hints hints;
-    Items copied;
+    Items items_in_disk_copy;
   };
 
-  KeyState& Key(Slice key);
-  bool Delivered(const Store& store, const std::set<NodeId>* owners) const;
+  KeyState& KeyStateOf(Slice key);
+  bool HintsDeliveredFrom(const Store& store,
+                          const std::set<NodeId>* owners) const;
   // Updates which owners of `key` hold its newest version, after the version on
   // `node` has changed to `version`.
-  void Compare(Slice key, NodeId node, const replication::Version& version);
+  void UpdateDivergence(Slice key, NodeId node,
+                        const replication::Version& version);
 
   const OwnersOf owners_of_;
   ByNode<Store> stores_;
   StringMap<KeyState> keys_;
-  std::vector<std::pair<OpId, OpId>> superseded_;
-  std::uint64_t newer_versions_ = 0;
+  std::vector<std::pair<OpId, OpId>> superseded_writes_;
+  std::uint64_t version_advances_ = 0;
   std::size_t divergent_keys_ = 0;  // keys whose owners hold different versions
-  ByNode<std::size_t> behind_;
+  ByNode<std::size_t> keys_behind_;
 };
 
 }  // namespace wringer::sim

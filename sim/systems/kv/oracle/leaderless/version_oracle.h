@@ -20,7 +20,7 @@ namespace wringer::sim {
 class VersionOracle final : public Oracle {
  public:
   VersionOracle(const OracleGuarantees& promises, FindingLog* log)
-      : guarantees_(promises), log_(log) {}
+      : guarantees_(promises), findings_(log) {}
 
   void OnStoreChanged(const replica::StoreChanged& change) override;
   void OnDeath(const NodeCrashEvent& death) override;
@@ -30,13 +30,14 @@ class VersionOracle final : public Oracle {
  private:
   struct Clock {
     // Greatest version that the node stored or assigned before this event.
-    std::uint64_t known = 0;
-    std::uint64_t max_seen = 0;  // like `known`, including the current event
+    std::uint64_t max_before_event = 0;
+    // Like `max_before_event`, including the current event.
+    std::uint64_t max_seen = 0;
     std::uint64_t last_issued_time = 0;  // last version assigned since the boot
   };
 
   const OracleGuarantees guarantees_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   ByNode<Clock> clocks_;
 };
 

@@ -13,7 +13,7 @@ void AdmissionOracle::OnWriteAcknowledged(
   acknowledged_ = std::max(acknowledged_, answer.position);
 }
 
-void AdmissionOracle::OnView(const replica::ViewInstalled& installed) {
+void AdmissionOracle::OnViewInstalled(const replica::ViewInstalled& installed) {
   // Every member of the config group reports each epoch. Use the first report.
   if (installed.view->epoch <= view_.epoch) return;
   const replication::ClusterView before = std::move(view_);
@@ -26,16 +26,17 @@ void AdmissionOracle::OnView(const replica::ViewInstalled& installed) {
 }
 
 void AdmissionOracle::CheckAdmitted(NodeId backup, Epoch epoch) {
-  ++checked_;
-  log_->Checked(Rule::kAdmission);
+  ++check_count_;
+  findings_->MarkChecked(Rule::kAdmission);
   if (Holds(backup, acknowledged_)) return;
   ReadDurablePosition(backup);
   if (Holds(backup, acknowledged_)) return;
-  log_->Add(backup, "admission",
-            absl::StrCat("is in sync as of epoch ", epoch.value(),
-                         " but never persisted ", PositionText(acknowledged_),
-                         ", which was already acknowledged"),
-            acknowledged_.index);
+  findings_->Add(
+      backup, "admission",
+      absl::StrCat("is in sync as of epoch ", epoch.value(),
+                   " but never persisted ", PositionText(acknowledged_),
+                   ", which was already acknowledged"),
+      acknowledged_.index);
 }
 
 }  // namespace wringer::sim

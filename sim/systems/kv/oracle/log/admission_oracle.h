@@ -22,18 +22,18 @@ class AdmissionOracle final : public DurableLogTracker {
   // `replicas` in ascending order.
   AdmissionOracle(std::vector<NodeId> replicas, const ReplicaProbe* probe,
                   FindingLog* log)
-      : DurableLogTracker(std::move(replicas), probe), log_(log) {}
+      : DurableLogTracker(std::move(replicas), probe), findings_(log) {}
 
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
   // A node has lost synced data and cannot notice it. Now even the primary may
   // lack the writes that were acknowledged so far. So the oracle forgets them.
   void OnSilentLoss(NodeId) override { acknowledged_ = {}; }
-  void OnView(const replica::ViewInstalled& installed) override;
+  void OnViewInstalled(const replica::ViewInstalled& installed) override;
 
  private:
   void CheckAdmitted(NodeId backup, Epoch epoch);
 
-  FindingLog* const log_;
+  FindingLog* const findings_;
   replication::ClusterView view_;  // of the greatest epoch
   LogPosition acknowledged_;       // the greatest acknowledged position
 };

@@ -6,9 +6,10 @@
 //
 // A replica counts if it ever held the entry (durable_log_tracker.h). A level
 // that names a number of copies is checked against that number. The level
-// `quorum` is left to majority_oracle.h. With primary-backup, `all` means the
-// in-sync set. With Raft, `all` means all voters, and is checked only until the
-// members of the group change (for example, after a replica has lost its disk).
+// `quorum` is left to majority_oracle.h. With primary-backup, `copies_for_all`
+// means the in-sync set. With Raft, `copies_for_all` means all voters, and is
+// checked only until the members of the group change (for example, after a
+// replica has lost its disk).
 #ifndef WR_SIM_SYSTEMS_KV_ORACLE_LOG_CLAIM_ORACLE_H_
 #define WR_SIM_SYSTEMS_KV_ORACLE_LOG_CLAIM_ORACLE_H_
 
@@ -24,20 +25,21 @@ namespace wringer::sim {
 class ClaimOracle final : public DurableLogTracker, public WorldObserver {
  public:
   struct Levels {
-    // The number of copies that `all` means at first; 0: do not check it.
-    std::size_t all = 0;
+    // The number of copies that `copies_for_all` means at first; 0: do not
+    // check it.
+    std::size_t copies_for_all = 0;
     // True: also check the level that the client asked for, because this
     // design must not answer with a lower one.
-    bool as_asked = false;
+    bool check_requested_level = false;
   };
   ClaimOracle(std::vector<NodeId> replicas, Levels levels,
               const ReplicaProbe* probe, FindingLog* log)
       : DurableLogTracker(std::move(replicas), probe),
         levels_(levels),
-        log_(log) {}
+        findings_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
-  void OnView(const replica::ViewInstalled& installed) override;
+  void OnViewInstalled(const replica::ViewInstalled& installed) override;
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
   void AfterEvent(const EventRecord&) override {
     if (!unverified_claims_.empty()) CheckUnverifiedClaims();
@@ -51,11 +53,11 @@ class ClaimOracle final : public DurableLogTracker, public WorldObserver {
   };
 
   void CheckUnverifiedClaims();
-  std::size_t Claimed(const wire::WriteLevel& level, Term term) const;
+  std::size_t ClaimedCopies(const wire::WriteLevel& level, Term term) const;
 
   Levels levels_;
-  std::map<Term, std::size_t> in_sync_;  // size of the set, by epoch
-  FindingLog* const log_;
+  std::map<Term, std::size_t> in_sync_counts_;  // size of the set, by epoch
+  FindingLog* const findings_;
   // Claims of the current event for which too few copies are known so far.
   std::vector<Claim> unverified_claims_;
 };

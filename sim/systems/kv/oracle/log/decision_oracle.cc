@@ -28,7 +28,7 @@ void DecisionOracle::OnApplied(const replica::EntryApplied& applied) {
   if (command.kind == wire::OpKind::kTxn) {
     CheckTransaction(applied, command);
   } else {
-    CheckOnce(applied, command);
+    CheckAtMostOnce(applied, command);
   }
 }
 
@@ -43,14 +43,16 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       !pins_.contains(step.txn().value()) && applied.result != nullptr &&
       txn::DecodeStepResult(applied.result->value, &result).ok();
   // Only a group's first decision has an effect; its result is kYes.
-  // Skip the check after a loss of data (`final_` is false). A group may then
-  // have forgotten its vote, and abort what the other groups commit.
-  if (!final_ || !decides || result.vote != txn::StepResult::Vote::kYes) return;
+  // Skip the check after a loss of data (`applied_is_final_` is false). A group
+  // may then have forgotten its vote, and abort what the other groups commit.
+  if (!applied_is_final_ || !decides ||
+      result.vote != txn::StepResult::Vote::kYes)
+    return;
   const auto [known, is_new] =
       decisions_.try_emplace(step.txn().value(), step.commit);
-  if (!is_new) log_->Checked(Rule::kDecision);
+  if (!is_new) findings_->MarkChecked(Rule::kDecision);
   if (is_new || known->second == step.commit) return;
-  log_->AddAbout(
+  findings_->AddAbout(
       {.transaction = step.txn().value()}, applied.node, "decision",
       absl::StrCat(step.commit ? "committed" : "aborted",
                    " its part of transaction ", step.txn().value(), " at ",
@@ -59,13 +61,13 @@ void DecisionOracle::CheckTransaction(const replica::EntryApplied& applied,
       applied.position.index);
 }
 
-void DecisionOracle::CheckOnce(const replica::EntryApplied& applied,
-                               const wire::CommandView& command) {
+void DecisionOracle::CheckAtMostOnce(const replica::EntryApplied& applied,
+                                     const wire::CommandView& command) {
   using wire::OpKind;
   const session::Result* const result = applied.result;
   // A retry is not executed again. Its result has the position of the first
   // attempt, so the two positions differ.
-  const bool executed = final_ && result != nullptr &&
+  const bool executed = applied_is_final_ && result != nullptr &&
                         result->outcome == wire::Outcome::kOk &&
                         result->position == applied.position;
   const bool writes =
@@ -79,12 +81,13 @@ void DecisionOracle::CheckOnce(const replica::EntryApplied& applied,
   const Slice other = first->second.position == now.position
                           ? "a replica with different data"
                           : "another group";
-  log_->AddAbout({command.key}, applied.node, "once",
-                 absl::StrCat("applied a write of \"", command.key, "\" at ",
-                              PositionText(applied.position), ", although ",
-                              other, " had already applied it at ",
-                              PositionText(first->second.position)),
-                 applied.position.index);
+  findings_->AddAbout(
+      {command.key}, applied.node, "once",
+      absl::StrCat("applied a write of \"", command.key, "\" at ",
+                   PositionText(applied.position), ", although ", other,
+                   " had already applied it at ",
+                   PositionText(first->second.position)),
+      applied.position.index);
 }
 
 }  // namespace wringer::sim

@@ -20,7 +20,7 @@ namespace wringer::sim {
 // One instance checks the replicas of all groups.
 class DecisionOracle final : public Oracle {
  public:
-  explicit DecisionOracle(FindingLog* log) : log_(log) {}
+  explicit DecisionOracle(FindingLog* log) : findings_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnSilentLoss(NodeId) override { TurnOff(Waiver::kSilentLoss); }
@@ -30,8 +30,8 @@ class DecisionOracle final : public Oracle {
 
  private:
   void TurnOff(Waiver why) {
-    final_ = false;
-    log_->TurnOff({Rule::kDecision}, why);
+    applied_is_final_ = false;
+    findings_->TurnOff({Rule::kDecision}, why);
   }
 
   // Identifies an entry across groups. The position is not enough, because two
@@ -43,13 +43,13 @@ class DecisionOracle final : public Oracle {
   };
   void CheckTransaction(const replica::EntryApplied& applied,
                         const wire::CommandView& command);
-  void CheckOnce(const replica::EntryApplied& applied,
-                 const wire::CommandView& command);
+  void CheckAtMostOnce(const replica::EntryApplied& applied,
+                       const wire::CommandView& command);
 
   // False after a loss of data: an executed entry may then be replaced, so both
   // checks end.
-  bool final_ = true;
-  FindingLog* const log_;
+  bool applied_is_final_ = true;
+  FindingLog* const findings_;
   // For each transaction, whether it was committed. Never iterated.
   absl::flat_hash_map<std::uint64_t, bool> decisions_;
   absl::flat_hash_set<std::uint64_t> pins_;

@@ -23,31 +23,32 @@ class DurableLogTracker : public Oracle {
   // `replicas` in ascending order.
   DurableLogTracker(std::vector<NodeId> replicas, const ReplicaProbe* probe)
       : probe_(probe), replicas_(std::move(replicas)) {
-    if (!replicas_.empty()) copies_.resize(replicas_.back().value() + 1);
+    if (!replicas_.empty()) replica_logs_.resize(replicas_.back().value() + 1);
   }
 
   // The replica has appended entries; they need not be durable yet.
   void OnAppended(const replica::EntriesAppended& appended) override;
-  void OnPromise(const replica::PromisingMessageSent& sent) final {
-    Held(sent.node, sent.promise->log);
+  void OnPromise(const replica::PromiseSent& sent) final {
+    NoteDurable(sent.node, sent.promise->log);
   }
-  void OnServing(const replica::ReplicaView& view) final { Held(view); }
+  void OnServing(const replica::ReplicaView& view) final { NoteDurable(view); }
   // Records that the node's log is durable up to `upto`.
-  void Held(NodeId node, LogPosition upto);
-  void Held(const replica::ReplicaView& view);
+  void NoteDurable(NodeId node, LogPosition upto);
+  void NoteDurable(const replica::ReplicaView& view);
   // A snapshot replaced the log. The entries that it covers count as held.
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) final;
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) final;
   // Reads the durable position of every replica, because a replica may hold
   // entries that it has not acknowledged yet.
   void ReadAllDurablePositions() {
     for (const NodeId replica : replicas_) ReadDurablePosition(replica);
   }
   void ReadDurablePosition(NodeId replica) {
-    if (const auto view = probe_->InspectReplica(replica)) Held(*view);
+    if (const auto view = probe_->InspectReplica(replica)) NoteDurable(*view);
   }
 
   bool Holds(NodeId node, LogPosition entry) const;
-  std::size_t Copies(LogPosition entry) const;
+  std::size_t CountCopies(LogPosition entry) const;
   // Term of the entry that the replica's log has at `index`; 0 if not known.
   Term TermAt(NodeId node, LogIndex index) const;
 
@@ -55,19 +56,21 @@ class DurableLogTracker : public Oracle {
   const ReplicaProbe* const probe_;
 
  private:
-  struct Copy {
-    TermRuns log;                      // all entries, durable or not
-    std::map<Term, LogIndex> durable;  // durable end of each older term
-    LogPosition newest;                // durable end of the newest term
-    LogIndex covered;                  // end of the snapshot or checkpoint
+  struct ReplicaLog {
+    TermRuns log;  // all entries, durable or not
+    // Durable end of each older term.
+    std::map<Term, LogIndex> durable_end_by_term;
+    LogPosition newest_durable;  // durable end of the newest term
+    LogIndex snapshot_end;       // end of the snapshot or checkpoint
   };
   // Null if the node's number is greater than those of all replicas.
-  Copy* Find(NodeId node) {
-    return node.value() < copies_.size() ? &copies_[node.value()] : nullptr;
+  ReplicaLog* Find(NodeId node) {
+    return node.value() < replica_logs_.size() ? &replica_logs_[node.value()]
+                                               : nullptr;
   }
 
   const std::vector<NodeId> replicas_;
-  std::vector<Copy> copies_;  // by node number
+  std::vector<ReplicaLog> replica_logs_;  // by node number
 };
 
 }  // namespace wringer::sim

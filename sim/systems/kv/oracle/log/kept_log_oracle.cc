@@ -17,18 +17,19 @@ void KeptLogOracle::AfterEvent(NodeId node, const Log& log) {
   replica.short_of_space |= log.short_of_space;
   const bool booted = std::exchange(replica.booting, false);
   const LogIndex before = std::exchange(replica.base, log.base);
-  if (log.base <= before || log.base == replica.snapshot) return;
+  if (log.base <= before || log.base == replica.snapshot_end) return;
   // Recovery restarts a log that ends before the state, so it is then empty.
   const bool repaired =
       booted && (replica.corrupt || !synced_ || log.bytes == 0);
   if (repaired || replica.short_of_space) return;
-  ++checked_;
-  log_->Checked(Rule::kKeptLog);
-  if (log.bytes >= keep_) return;
-  log_->Add(node, "kept-log",
-            absl::StrCat("dropped its log up to entry ", log.base.value(),
-                         " and kept ", log.bytes, " bytes, but keep_log is ",
-                         keep_, " bytes and its disk is not full"));
+  ++check_count_;
+  findings_->MarkChecked(Rule::kKeptLog);
+  if (log.bytes >= keep_log_bytes_) return;
+  findings_->Add(
+      node, "kept-log",
+      absl::StrCat("dropped its log up to entry ", log.base.value(),
+                   " and kept ", log.bytes, " bytes, but keep_log is ",
+                   keep_log_bytes_, " bytes and its disk is not full"));
 }
 
 }  // namespace wringer::sim

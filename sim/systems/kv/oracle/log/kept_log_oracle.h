@@ -24,30 +24,31 @@ class KeptLogOracle final : public Oracle {
 
   // `synced`: a power loss cannot corrupt the log.
   KeptLogOracle(std::uint64_t keep, bool synced, FindingLog* log)
-      : keep_(keep), synced_(synced), log_(log) {}
+      : keep_log_bytes_(keep), synced_(synced), findings_(log) {}
 
   // Call it after each event of a node whose replica serves.
   void AfterEvent(NodeId node, const Log& log);
 
   void OnBoot(NodeId node, Incarnation) override;
   void OnDiskCorrupted(NodeId node) override { replicas_[node].corrupt = true; }
-  void OnInstalling(const replica::SnapshotInstalling& installing) override {
-    replicas_[installing.node].snapshot = installing.position.index;
+  void OnSnapshotInstalling(
+      const replica::SnapshotInstalling& installing) override {
+    replicas_[installing.node].snapshot_end = installing.position.index;
   }
 
  private:
   struct Replica {
     LogIndex base;
-    LogIndex snapshot;  // the end of the last one that it began to install
+    LogIndex snapshot_end;  // the end of the last one that it began to install
     bool booting = true;
     bool corrupt = false;
     // At some time since the boot. A replica notices late that space is back.
     bool short_of_space = false;
   };
 
-  const std::uint64_t keep_;
+  const std::uint64_t keep_log_bytes_;
   const bool synced_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   std::map<NodeId, Replica> replicas_;
 };
 

@@ -8,14 +8,14 @@ void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
   // the first appended entry. This happens if a leader appends while it boots,
   // before OnServing reports the recovered log. It also happens if a node has
   // removed damaged entries after a loss of data.
-  if (log.boots || log.lost_silently) {
+  if (log.is_booting || log.lost_silently) {
     log.entries.TruncateAfter(appended.entries->front().index.prev());
   }
   for (const replication::LogEntry& entry : *appended.entries) {
     if (entry.term != log.entries.last().term) {
-      log.newest = entry.term;
-      log.before_newest = log.entries;
-      terms_.emplace(entry.term, log.entries);
+      log.newest_term = entry.term;
+      log.log_before_newest_term = log.entries;
+      log_at_term_start_.emplace(entry.term, log.entries);
     }
     log.entries.TruncateAfter(entry.index.prev());
     log.entries.Append(entry.position());
@@ -24,28 +24,28 @@ void LeaderLogs::OnAppended(const replica::EntriesAppended& appended) {
 
 void LeaderLogs::OnServing(const replica::ReplicaView& view) {
   Log& log = logs_[view.id];
-  log.boots = false;
+  log.is_booting = false;
   log.entries.TruncateAfter(view.log_last.index);
 }
 
 // A new leader has already appended the first entry of its term when it reports
-// its role. So its log at the election is `before_newest`.
-void LeaderLogs::OnRole(const replica::RoleChanged& role) {
+// its role. So its log at the election is `log_before_newest_term`.
+void LeaderLogs::OnRoleChanged(const replica::RoleChanged& role) {
   const Log& log = logs_[role.node];
   const bool begins =
-      role.role == replication::Role::kLeader && role.term == log.newest;
-  if (begins) terms_[role.term] = log.before_newest;
+      role.role == replication::Role::kLeader && role.term == log.newest_term;
+  if (begins) log_at_term_start_[role.term] = log.log_before_newest_term;
   // A single node reports its role before it appends. After a wipe, it leads
   // its former terms again, so the next append must replace the recorded log.
   if (role.role == replication::Role::kLeader &&
       role.term > log.entries.last().term) {
-    terms_.erase(role.term);
+    log_at_term_start_.erase(role.term);
   }
 }
 
 bool LeaderLogs::LeaderHad(Term term, LogPosition entry) const {
-  const auto term_start = terms_.find(term);
-  return term_start != terms_.end() &&
+  const auto term_start = log_at_term_start_.find(term);
+  return term_start != log_at_term_start_.end() &&
          term_start->second.TermAt(entry.index) == entry.term;
 }
 

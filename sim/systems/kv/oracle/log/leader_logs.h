@@ -23,19 +23,22 @@ namespace wringer::sim {
 
 class LeaderLogs final : public Oracle {
  public:
-  void OnBoot(NodeId node, Incarnation) override { logs_[node].boots = true; }
+  void OnBoot(NodeId node, Incarnation) override {
+    logs_[node].is_booting = true;
+  }
   void OnAppended(const replica::EntriesAppended& appended) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override {
-    logs_[installed.node].entries.Restart(installed.position);
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override {
+    logs_[installed.node].entries.ResetTo(installed.position);
   }
   void OnServing(const replica::ReplicaView& view) override;
-  void OnRole(const replica::RoleChanged& role) override;
+  void OnRoleChanged(const replica::RoleChanged& role) override;
   void OnDeath(const NodeCrashEvent& death) override {
-    if (death.disk_wiped) logs_[death.node].entries.Restart({});
+    if (death.disk_wiped) logs_[death.node].entries.ResetTo({});
   }
-  void OnEntriesLost(Term term) override { terms_.erase(term); }
+  void OnEntriesLost(Term term) override { log_at_term_start_.erase(term); }
   void OnSilentLoss(NodeId node) override {
-    logs_[node].newest = Term();
+    logs_[node].newest_term = Term();
     logs_[node].lost_silently = true;
   }
 
@@ -45,18 +48,18 @@ class LeaderLogs final : public Oracle {
 
  private:
   struct Log {
-    TermRuns entries;    // all entries, durable or not
-    bool boots = false;  // recovery has not reported its result yet
+    TermRuns entries;         // all entries, durable or not
+    bool is_booting = false;  // recovery has not reported its result yet
     bool lost_silently = false;
     // Set when an entry with a different term is appended: that term, and the
     // log as it was before the entry.
-    Term newest;
-    TermRuns before_newest;
+    Term newest_term;
+    TermRuns log_before_newest_term;
   };
 
   ByNode<Log> logs_;
   // For each term, the log of its leader when the term began.
-  std::map<Term, TermRuns> terms_;
+  std::map<Term, TermRuns> log_at_term_start_;
 };
 
 }  // namespace wringer::sim

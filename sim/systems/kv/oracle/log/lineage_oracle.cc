@@ -19,7 +19,7 @@ LineageOracle::EntryId LineageOracle::Ancestor(EntryId place,
 }
 
 LineageOracle::EntryId LineageOracle::UniqueEntryAt(std::uint64_t index) const {
-  const EntryId first = FirstAt(index);
+  const EntryId first = FirstEntryAt(index);
   const bool one = first != 0 && entries_[first].next_at_same_index == 0;
   return one ? first : kUnknown;
 }
@@ -33,7 +33,7 @@ void LineageOracle::OnApplied(const replica::EntryApplied& applied) {
   // stored yet.
   EntryId parent = Ancestor(standing.value_or(0), index - 1);
   if (parent == kUnknown) parent = UniqueEntryAt(index - 1);
-  for (EntryId here = FirstAt(index); here != 0;
+  for (EntryId here = FirstEntryAt(index); here != 0;
        here = entries_[here].next_at_same_index) {
     const Entry& entry = entries_[here];
     if (entry.parent == parent && entry.term == term &&
@@ -42,16 +42,17 @@ void LineageOracle::OnApplied(const replica::EntryApplied& applied) {
       return;
     }
   }
-  if (index >= at_index_.size()) at_index_.resize(index + 1);
+  if (index >= first_entry_by_index_.size())
+    first_entry_by_index_.resize(index + 1);
   entries_.push_back({.parent = parent,
-                      .next_at_same_index = at_index_[index],
+                      .next_at_same_index = first_entry_by_index_[index],
                       .index = static_cast<std::uint32_t>(index),
                       .term = term,
                       .state_digest = applied.state_digest,
                       .first_op = ops_.size()});
   standing = static_cast<EntryId>(entries_.size() - 1);
   AddOps(*standing, applied);
-  at_index_[index] = *standing;
+  first_entry_by_index_[index] = *standing;
 }
 
 void LineageOracle::AddOps(EntryId place,
@@ -66,7 +67,8 @@ void LineageOracle::AddOps(EntryId place,
   for (const txn::Op& op : batch.ops) ops_.emplace_back(place, op.op);
 }
 
-void LineageOracle::OnInstalled(const replica::SnapshotInstalledAt& installed) {
+void LineageOracle::OnSnapshotInstalled(
+    const replica::SnapshotInstallFinished& installed) {
   if (installed.node == witness_) return;
   SetReplicaState(installed.node, installed.position, installed.state_digest);
 }
@@ -85,7 +87,7 @@ void LineageOracle::SetReplicaState(NodeId node, LogPosition at,
                                     std::uint64_t state_digest) {
   std::optional<EntryId>& standing = last_executed_[node];
   standing = at.index.value() == 0 ? 0 : kUnknown;
-  for (EntryId here = FirstAt(at.index.value()); here != 0;
+  for (EntryId here = FirstEntryAt(at.index.value()); here != 0;
        here = entries_[here].next_at_same_index) {
     if (IsAt(here, at, state_digest)) standing = here;
   }
@@ -136,7 +138,7 @@ LineageOracle::SurvivingBranch LineageOracle::SurvivingBranchOf(
   return line;
 }
 
-absl::flat_hash_map<OpId, bool> LineageOracle::Kept(
+absl::flat_hash_map<OpId, bool> LineageOracle::SurvivalByOp(
     const Survivors& survivors) const {
   const SurvivingBranch line = SurvivingBranchOf(survivors);
   absl::flat_hash_map<OpId, bool> result;
@@ -150,7 +152,7 @@ absl::flat_hash_map<OpId, bool> LineageOracle::Kept(
 }
 
 // One pass is enough, because an entry comes after its parent in entries_.
-std::vector<LineageOracle::EntryId> LineageOracle::ForksOf(
+std::vector<LineageOracle::EntryId> LineageOracle::ForkPointsOf(
     const SurvivingBranch& line) const {
   std::vector<EntryId> forks(entries_.size());
   for (EntryId place = 1; place < entries_.size(); ++place) {
@@ -174,7 +176,7 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
     const Survivors& survivors) const {
   const SurvivingBranch line = SurvivingBranchOf(survivors);
   if (line.known_from > 0) return std::nullopt;
-  Forks result{.dropped = {}, .kept = TermsOf(line)};
+  Forks result{.dropped = {}, .surviving_terms = TermsOf(line)};
   const auto kept = [&line](const auto& op) { return line.kept[op.first]; };
   if (std::ranges::all_of(ops_, kept)) return result;
   std::vector<EntryId> by_index(IndexOf(line.last) + std::size_t{2});
@@ -195,7 +197,7 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
     done.insert(op);
     if (may_change(place)) effects.try_emplace(op, IndexOf(place));
   }
-  const std::vector<EntryId> forks = ForksOf(line);
+  const std::vector<EntryId> forks = ForkPointsOf(line);
   for (const auto& [place, op] : ops_) {
     if (line.kept[place]) continue;
     const Entry& entry = entries_[place];
@@ -207,8 +209,9 @@ std::optional<LineageOracle::Forks> LineageOracle::ForksFrom(
         {.op = op,
          .entry = {Term(entry.term), LogIndex(entry.index)},
          .replacing_term = Term(entries_[other].term),
-         .repeated = done.contains(op) && !may_change(place),
-         .takes_effect = effect != effects.end() && effect->second >= next});
+         .was_duplicate = done.contains(op) && !may_change(place),
+         .reapplied_after_fork =
+             effect != effects.end() && effect->second >= next});
   }
   return result;
 }

@@ -34,32 +34,34 @@ class LineageOracle final : public Oracle {
   using Survivors = std::vector<std::pair<NodeId, LogIndex>>;
 
   void OnApplied(const replica::EntryApplied& applied) override;
-  void OnInstalled(const replica::SnapshotInstalledAt& installed) override;
+  void OnSnapshotInstalled(
+      const replica::SnapshotInstallFinished& installed) override;
   void OnServing(const replica::ReplicaView& view) override;
   void OnWriteAcknowledged(const replica::WriteAcknowledged& answer) override;
   void OnDeath(const NodeCrashEvent& death) override;
 
   // For each answered write, by operation id: whether one of `survivors` has
   // executed its entry. Writes whose entry is not known are left out.
-  absl::flat_hash_map<OpId, bool> Kept(const Survivors& survivors) const;
+  absl::flat_hash_map<OpId, bool> SurvivalByOp(
+      const Survivors& survivors) const;
 
   // An operation in an entry that some replica has executed, but no survivor.
   // The fork is where the entry's branch leaves that of the survivors.
-  struct Dropped {
+  struct DroppedOp {
     OpId op;
     LogPosition entry;
     // Term of the survivors' first entry after the fork; 0: there is none.
     Term replacing_term;
     // The survivors have executed the operation in another entry, and the
     // dropped entry had no effect.
-    bool repeated = false;
+    bool was_duplicate = false;
     // The survivors have executed the operation after the fork, with an effect.
-    bool takes_effect = false;
+    bool reapplied_after_fork = false;
   };
   struct Forks {
-    std::vector<Dropped> dropped;
+    std::vector<DroppedOp> dropped;
     // Terms of which the survivors have executed an entry.
-    std::vector<Term> kept;
+    std::vector<Term> surviving_terms;
   };
   // Returns nullopt if a survivor's history is not known back to its start.
   std::optional<Forks> ForksFrom(const Survivors& survivors) const;
@@ -81,7 +83,7 @@ class LineageOracle final : public Oracle {
   }
   // Whether `earlier` is an ancestor of `later` in the tree. REQUIRES: both are
   // known.
-  bool Follows(EntryId later, EntryId earlier) const {
+  bool IsDescendant(EntryId later, EntryId earlier) const {
     return later != earlier && Ancestor(later, IndexOf(earlier)) == earlier;
   }
   std::uint32_t IndexOf(EntryId place) const { return entries_[place].index; }
@@ -112,7 +114,7 @@ class LineageOracle final : public Oracle {
   SurvivingBranch SurvivingBranchOf(const Survivors& survivors) const;
   // For each entry, its nearest kept ancestor, or the entry itself if it is
   // kept.
-  std::vector<EntryId> ForksOf(const SurvivingBranch& line) const;
+  std::vector<EntryId> ForkPointsOf(const SurvivingBranch& line) const;
   std::vector<Term> TermsOf(const SurvivingBranch& line) const;
   // Returns the ancestor of `place` (or `place` itself) that has the log index
   // `index`; kUnknown if it is not known.
@@ -120,13 +122,14 @@ class LineageOracle final : public Oracle {
   // The only entry that any replica executed at `index`; kUnknown if there are
   // none or several.
   EntryId UniqueEntryAt(std::uint64_t index) const;
-  EntryId FirstAt(std::uint64_t index) const {
-    return index < at_index_.size() ? at_index_[index] : 0;
+  EntryId FirstEntryAt(std::uint64_t index) const {
+    return index < first_entry_by_index_.size() ? first_entry_by_index_[index]
+                                                : 0;
   }
 
   const NodeId witness_;
   std::vector<Entry> entries_ = {Entry{}};
-  std::vector<EntryId> at_index_;  // by index; 0: none yet
+  std::vector<EntryId> first_entry_by_index_;  // by index; 0: none yet
   // The last entry that each replica executed.
   ByNode<std::optional<EntryId>> last_executed_;
   std::vector<std::pair<EntryId, OpId>> ops_;  // sorted by EntryId

@@ -9,13 +9,14 @@
 namespace wringer::sim {
 
 void LockOracle::OnApplied(const replica::EntryApplied& applied) {
-  if (!final_ || applied.position.index <= executed_) return;
+  if (!applied_is_final_ || applied.position.index <= max_executed_) return;
   // A node may crash after it has stored the effect of an entry, but before it
   // has reported the entry. The locks are unknown from then on.
-  if (executed_ != LogIndex() && applied.position.index != executed_.next()) {
+  if (max_executed_ != LogIndex() &&
+      applied.position.index != max_executed_.next()) {
     return TurnOff(Waiver::kUnseen);
   }
-  executed_ = applied.position.index;
+  max_executed_ = applied.position.index;
   wire::CommandView command;
   if (applied.kind != replication::EntryKind::kCommand ||
       !wire::DecodeCommand(applied.payload, &command).ok()) {
@@ -35,10 +36,10 @@ void LockOracle::OnApplied(const replica::EntryApplied& applied) {
       !txn::DecodeStepResult(result->value, &answer).ok()) {
     return;
   }
-  if (step.kind == txn::Step::Kind::kDecide) locked_.erase(step.txn());
+  if (step.kind == txn::Step::Kind::kDecide) locked_keys_.erase(step.txn());
   if (step.kind == txn::Step::Kind::kPrepare &&
       answer.vote == txn::StepResult::Vote::kYes &&
-      voted_.insert(step.txn()).second) {
+      voted_txns_.insert(step.txn()).second) {
     OnPrepared(applied, step);
   }
 }
@@ -53,20 +54,21 @@ void LockOracle::OnPrepared(const replica::EntryApplied& applied,
   for (const txn::Expect& expect : step.part.expects) {
     if (expect.kind != txn::Expect::Kind::kNoWriter) keys.push_back(expect.key);
   }
-  locked_[step.txn()] = std::move(keys);
+  locked_keys_[step.txn()] = std::move(keys);
 }
 
 void LockOracle::CheckWrite(const replica::EntryApplied& applied, Slice key) {
-  ++checked_;
-  log_->Checked(Rule::kLocks);
-  for (const auto& [txn, keys] : locked_) {
+  ++check_count_;
+  findings_->MarkChecked(Rule::kLocks);
+  for (const auto& [txn, keys] : locked_keys_) {
     if (!absl::c_linear_search(keys, key)) continue;
-    log_->AddAbout({key, txn.value()}, applied.node, "locks",
-                   absl::StrCat("accepted a write of \"", key, "\" at ",
-                                PositionText(applied.position),
-                                ", although transaction ", txn.value(),
-                                " has locked this key and is still undecided"),
-                   applied.position.index);
+    findings_->AddAbout(
+        {key, txn.value()}, applied.node, "locks",
+        absl::StrCat("accepted a write of \"", key, "\" at ",
+                     PositionText(applied.position), ", although transaction ",
+                     txn.value(),
+                     " has locked this key and is still undecided"),
+        applied.position.index);
   }
 }
 

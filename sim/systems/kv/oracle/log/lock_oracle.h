@@ -25,19 +25,19 @@ namespace wringer::sim {
 class LockOracle final : public Oracle {
  public:
   LockOracle(const OracleGuarantees& promises, FindingLog* log)
-      : final_(promises.applied_is_final), log_(log) {}
+      : applied_is_final_(promises.applied_is_final), findings_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
   void OnDeath(const NodeCrashEvent& death) override {
-    final_ &= !death.disk_wiped;  // it may have been the only copy
+    applied_is_final_ &= !death.disk_wiped;  // it may have been the only copy
   }
   void OnSilentLoss(NodeId) override { TurnOff(Waiver::kSilentLoss); }
   void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
 
  private:
   void TurnOff(Waiver why) {
-    final_ = false;
-    log_->TurnOff({Rule::kLocks}, why);
+    applied_is_final_ = false;
+    findings_->TurnOff({Rule::kLocks}, why);
   }
 
   void OnPrepared(const replica::EntryApplied& applied, const txn::Step& step);
@@ -45,11 +45,12 @@ class LockOracle final : public Oracle {
 
   // False if executed entries may be replaced, or if the oracle has missed one.
   // It then checks nothing.
-  bool final_;
-  FindingLog* const log_;
-  LogIndex executed_;  // the greatest index that any replica has executed
-  std::map<OpId, std::vector<std::string>> locked_;  // by prepared transaction
-  std::set<OpId> voted_;  // a repeated vote takes no locks
+  bool applied_is_final_;
+  FindingLog* const findings_;
+  LogIndex max_executed_;  // the greatest index that any replica has executed
+  // By prepared transaction.
+  std::map<OpId, std::vector<std::string>> locked_keys_;
+  std::set<OpId> voted_txns_;  // a repeated vote takes no locks
 };
 
 }  // namespace wringer::sim

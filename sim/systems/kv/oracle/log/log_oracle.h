@@ -26,36 +26,38 @@ namespace wringer::sim {
 class LogOracle final : public Oracle {
  public:
   LogOracle(const OracleGuarantees& promises, FindingLog* log)
-      : enabled_(promises.one_leader), witness_(promises.witness), log_(log) {}
+      : enabled_(promises.one_leader),
+        witness_(promises.witness),
+        findings_(log) {}
 
   void OnAppended(const replica::EntriesAppended& appended) override;
   void OnDeath(const NodeCrashEvent& death) override;
   void OnUnsyncedLoss() override { TurnOff(Waiver::kUnsyncedLoss); }
   void OnEntriesLost(Term term) override;
-  void OnTermReused(Term term) override { reused_.insert(term); }
+  void OnTermReused(Term term) override { reused_terms_.insert(term); }
 
  private:
   void TurnOff(Waiver why) {
     enabled_ = false;
-    log_->TurnOff({Rule::kLogMatching}, why);
+    findings_->TurnOff({Rule::kLogMatching}, why);
   }
 
-  struct Seen {
+  struct SeenEntry {
     Term term;
-    Term before;  // term of the previous entry; 0: not known
+    Term previous_term;  // term of the previous entry; 0: not known
     std::uint64_t hash = 0;
-    NodeId node;          // the first node that appended the entry
-    bool shared = false;  // another replica appended it, too
+    NodeId node;              // the first node that appended the entry
+    bool replicated = false;  // another replica appended it, too
   };
 
   void Check(NodeId node, const replication::LogEntry& entry, Term before);
 
   bool enabled_;  // false: the rule does not apply, so nothing is checked
-  std::set<Term> reused_;  // the entries of these terms may differ
+  std::set<Term> reused_terms_;  // the entries of these terms may differ
   const NodeId witness_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   // By index, from 1: one item for each term that had an entry there.
-  std::vector<absl::InlinedVector<Seen, 1>> seen_;
+  std::vector<absl::InlinedVector<SeenEntry, 1>> entries_by_index_;
 };
 
 }  // namespace wringer::sim

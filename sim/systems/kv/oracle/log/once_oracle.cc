@@ -10,24 +10,24 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
   if (applied.kind != replication::EntryKind::kCommand) return;
   const LineageOracle::EntryId place = lineage_->LastExecutedOf(applied.node);
   if (place == LineageOracle::kUnknown || !lineage_->ChangedData(place)) return;
-  if (place >= known_.size()) known_.resize(place + 1);
-  if (known_[place]) return;
+  if (place >= entry_recorded_.size()) entry_recorded_.resize(place + 1);
+  if (entry_recorded_[place]) return;
   wire::CommandView command;
   if (!wire::DecodeCommand(applied.payload, &command).ok()) return;
   if (command.kind == wire::OpKind::kExpire ||
       command.kind == wire::OpKind::kPurge) {
     return;  // no client requested it
   }
-  log_->Checked(Rule::kOnce);
+  findings_->MarkChecked(Rule::kOnce);
   std::vector<Effect>& effects = effects_[command.client];
   // Search from the end, because request numbers mostly ascend.
   auto same = effects.end();
   while (same != effects.begin() && std::prev(same)->seq >= command.seq) --same;
-  if (same == effects.end() || same->seq != command.seq) ++requests_;
+  if (same == effects.end() || same->seq != command.seq) ++requests_checked_;
   for (; same != effects.end() && same->seq == command.seq; ++same) {
-    const LineageOracle::EntryId earlier = same->place;
-    if (!lineage_->Follows(place, earlier)) continue;
-    log_->Add(
+    const LineageOracle::EntryId earlier = same->entry_id;
+    if (!lineage_->IsDescendant(place, earlier)) continue;
+    findings_->Add(
         applied.node, "once",
         absl::StrCat("applied request ", command.seq.value(),
                      " of a client session at ", PositionText(applied.position),
@@ -36,7 +36,7 @@ void OnceOracle::OnApplied(const replica::EntryApplied& applied) {
         applied.position.index);
   }
   effects.insert(same, {command.seq, place});
-  known_[place] = true;
+  entry_recorded_[place] = true;
 }
 
 }  // namespace wringer::sim

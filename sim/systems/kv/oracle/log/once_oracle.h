@@ -24,27 +24,27 @@ class OnceOracle final : public Oracle {
  public:
   // REQUIRES: `lineage` gets each entry before this oracle does.
   OnceOracle(const LineageOracle* lineage, FindingLog* log)
-      : lineage_(lineage), log_(log) {}
+      : lineage_(lineage), findings_(log) {}
 
   void OnApplied(const replica::EntryApplied& applied) override;
 
-  std::uint64_t requests_checked() const { return requests_; }
+  std::uint64_t requests_checked() const { return requests_checked_; }
 
  private:
   // An entry that changed the data, and the number of its request.
   struct Effect {
     RequestSeq seq;
-    LineageOracle::EntryId place = 0;
+    LineageOracle::EntryId entry_id = 0;
   };
 
   const LineageOracle* const lineage_;
-  FindingLog* const log_;
+  FindingLog* const findings_;
   // Indexed by LineageOracle::EntryId: whether the entry is in effects_. All
   // replicas execute the same entries, so most calls of OnApplied return early.
-  std::vector<bool> known_;
+  std::vector<bool> entry_recorded_;
   // For each client, sorted by `seq`. The map is never iterated.
   absl::flat_hash_map<ClientId, std::vector<Effect>> effects_;
-  std::uint64_t requests_ = 0;
+  std::uint64_t requests_checked_ = 0;
 };
 
 }  // namespace wringer::sim

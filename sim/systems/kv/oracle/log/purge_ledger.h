@@ -44,26 +44,26 @@ class PurgeLedger {
   struct Purge {
     GroupId group;
     LogPosition position;
-    std::uint64_t order = 0;          // see State
+    std::uint64_t sequence = 0;       // see ReplicaState
     const Purge* previous = nullptr;  // in the same log
     StringMap<OpId> tombstones;
   };
   // What a replica has executed. Logs may diverge, so purges form a tree.
-  struct State {
+  struct ReplicaState {
     // Counts first executions of entries, in all groups. A key has one owner at
     // a time, so this orders the purges of different groups.
-    std::uint64_t order = 0;
-    const Purge* last = nullptr;
+    std::uint64_t sequence = 0;
+    const Purge* last_purge = nullptr;
   };
 
-  OpId LastPurged(GroupId group, const State& state, Slice key) const;
+  OpId LastPurged(GroupId group, const ReplicaState& state, Slice key) const;
 
   const shard::Placement placement_;
   const NodeId witness_;
-  std::uint64_t executed_ = 0;
+  std::uint64_t entries_executed_ = 0;
   std::map<GroupId, std::unique_ptr<GroupLog>> groups_;
   std::deque<Purge> purges_;
-  StringMap<std::vector<const Purge*>> by_key_;  // the oldest first
+  StringMap<std::vector<const Purge*>> purges_by_key_;  // the oldest first
 };
 
 }  // namespace wringer::sim

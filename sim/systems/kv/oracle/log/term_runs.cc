@@ -6,7 +6,7 @@
 
 namespace wringer::sim {
 
-void TermRuns::Restart(LogPosition base) {
+void TermRuns::ResetTo(LogPosition base) {
   runs_.clear();
   last_ = base.index;
   if (base != LogPosition()) runs_.push_back({base.index, base.term});
@@ -49,7 +49,7 @@ const TermRuns::Run* TermRuns::Find(LogIndex index) const {
   return after == runs_.begin() ? nullptr : &*std::prev(after);
 }
 
-LogPosition TermRuns::Common(const TermRuns& other) const {
+LogPosition TermRuns::LastCommonPosition(const TermRuns& other) const {
   LogIndex index = std::min(last_, other.last_);
   while (true) {
     const Run* const one = Find(index);

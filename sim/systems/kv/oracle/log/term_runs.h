@@ -15,7 +15,7 @@ class TermRuns {
  public:
   // Drops the whole log. The new one begins with `base`, of which only the
   // position is known.
-  void Restart(LogPosition base);
+  void ResetTo(LogPosition base);
   // Records that the log has an entry with the index and term of `at`.
   //
   // If the log already has another term at this index, the new entry replaces
@@ -32,14 +32,14 @@ class TermRuns {
   Term TermAt(LogIndex index) const;
   // Calls `visit` with the last entry of each term that ends before `upto`.
   template <typename Visit>
-  void ForEachBefore(LogPosition upto, Visit visit) const {
+  void ForEachTermEndBefore(LogPosition upto, Visit visit) const {
     for (std::size_t i = 1; i < runs_.size(); ++i) {
       if (runs_[i].first > upto.index) return;
       visit(LogPosition{runs_[i - 1].term, runs_[i].first.prev()});
     }
   }
   // Returns the last position that both logs hold, or {}.
-  LogPosition Common(const TermRuns& other) const;
+  LogPosition LastCommonPosition(const TermRuns& other) const;
 
  private:
   struct Run {

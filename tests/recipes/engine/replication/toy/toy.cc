@@ -13,8 +13,8 @@ Capabilities ToyCapabilities(const ReplicationOptions& options) {
                   OpKind::kRegisterSession};
   c.write_levels = {options.durable_level};
   c.read_levels = {wire::ReadLevelKind::kStrong};
-  c.default_write.kind = options.durable_level;
-  c.default_read.kind = wire::ReadLevelKind::kStrong;
+  c.default_write_level.kind = options.durable_level;
+  c.default_read_level.kind = wire::ReadLevelKind::kStrong;
   return c;
 }
 
@@ -31,12 +31,13 @@ void Toy::Step(const Input& input, Ready& ready) {
 }
 
 void Toy::OnStart(const Start& start, Ready& ready) {
-  status_.last = start.log.entries.empty()
-                     ? start.log.base
-                     : start.log.entries.back().position();
-  status_.term = std::max(Term{start.incarnation.value()}, status_.last.term);
+  status_.last_log = start.log.entries.empty()
+                         ? start.log.base
+                         : start.log.entries.back().position();
+  status_.term =
+      std::max(Term{start.incarnation.value()}, status_.last_log.term);
   status_.role = Role::kLeader;
-  Commit(status_.last.index, ready);
+  Commit(status_.last_log.index, ready);
 }
 
 void Toy::OnSubmit(const Submit& submit, Ready& ready) {
@@ -49,19 +50,19 @@ void Toy::OnSubmit(const Submit& submit, Ready& ready) {
     ready.replies.push_back(std::move(refusal));
   } else if (wire::IsRead(kind)) {
     ready.reads.push_back({.ticket = submit.ticket,
-                           .at_least = status_.commit,
-                           .delivered = request.read_level});
+                           .read_index = status_.commit,
+                           .delivered_level = request.read_level});
   } else {
-    status_.last = {status_.term, status_.last.index.next()};
-    ready.append.push_back({.term = status_.last.term,
-                            .index = status_.last.index,
+    status_.last_log = {status_.term, status_.last_log.index.next()};
+    ready.append.push_back({.term = status_.last_log.term,
+                            .index = status_.last_log.index,
                             .kind = EntryKind::kCommand,
                             .payload = submit.payload});
-    ready.after_apply.push_back(
+    ready.replies_after_apply.push_back(
         {.ticket = submit.ticket,
-         .at = status_.last,
-         .delivered = request.write_level,
-         .promise = {.log = status_.last, .meta = {}, .merge = {}}});
+         .position = status_.last_log,
+         .delivered_level = request.write_level,
+         .promise = {.log = status_.last_log, .meta = {}, .merge = {}}});
   }
 }
 

@@ -121,12 +121,12 @@ class ToyEngine final : public StorageEngine {
     const Lsn covered = journal_.end();
     WR_RETURN_IF_ERROR(Save(map_, {.generation = journal_.generation(),
                                    .sequence = last_,
-                                   .wal = journal_.id()}));
+                                   .wal_id = journal_.id()}));
     journal_.DropBefore(covered);
     return absl::OkStatus();
   }
   SequenceNumber durable_sequence() const override {
-    return std::max(saved_.sequence, journal_.synced());
+    return std::max(saved_.sequence, journal_.synced_sequence());
   }
   SequenceNumber last_sequence() const override { return last_; }
   std::unique_ptr<Replacement> Replace() override;
@@ -151,7 +151,8 @@ class ToyEngine final : public StorageEngine {
   }
   absl::Status Load();
   // Makes the image durable under its name.
-  absl::Status Save(std::shared_ptr<const Map> map, const Journal::Base& base);
+  absl::Status Save(std::shared_ptr<const Map> map,
+                    const Journal::BaseCheckpoint& base);
   absl::Status ReplaceBy(std::shared_ptr<Map> map, SequenceNumber seq);
 
   const EngineOptions options_;
@@ -161,7 +162,7 @@ class ToyEngine final : public StorageEngine {
   SequenceNumber last_;
   Journal journal_;
   env::Mutex writing_;  // of the image
-  Journal::Base saved_;
+  Journal::BaseCheckpoint saved_;
   std::uint64_t unsaved_bytes_ = 0;
 };
 
@@ -178,7 +179,7 @@ absl::StatusOr<RecoveryReport> ToyEngine::Open() {
     unsaved_bytes_ += bytes;
   };
   WR_RETURN_IF_ERROR(journal_.Open(saved_, replay, &report));
-  report.recovered = last_;
+  report.recovered_sequence = last_;
   return report;
 }
 
@@ -191,7 +192,7 @@ absl::Status ToyEngine::Load() {
   const std::uint32_t crc = r.U32();
   saved_.generation = r.U64();
   saved_.sequence = SequenceNumber(r.U64());
-  saved_.wal = wal::WalId(r.U64());
+  saved_.wal_id = wal::WalId(r.U64());
   WriteBatch contents;
   if (!r.ok() || crc != Crc32c(Slice(bytes).substr(4)) ||
       !DecodeBatch(r.Raw(r.remaining()), &contents)) {
@@ -215,12 +216,12 @@ absl::Status ToyEngine::Apply(const WriteBatch& batch, SequenceNumber seq,
 }
 
 absl::Status ToyEngine::Save(std::shared_ptr<const Map> map,
-                             const Journal::Base& base) {
+                             const Journal::BaseCheckpoint& base) {
   std::string rest;
   Writer w(&rest);
   w.U64(base.generation);
   w.U64(base.sequence.value());
-  w.U64(base.wal.value());
+  w.U64(base.wal_id.value());
   w.Flush();
   WriteBatch contents;
   for (const auto& [key, value] : *map) contents.Put(key, value);
@@ -281,11 +282,11 @@ std::unique_ptr<Replacement> ToyEngine::Replace() {
 
 absl::Status ToyEngine::ReplaceBy(std::shared_ptr<Map> map,
                                   SequenceNumber seq) {
-  WR_RETURN_IF_ERROR(journal_.latched());
+  WR_RETURN_IF_ERROR(journal_.latched_error());
   env::MutexLock lock(&writing_);
   const absl::Status saved = Save(map, {.generation = journal_.generation() + 1,
                                         .sequence = seq,
-                                        .wal = journal_.id()});
+                                        .wal_id = journal_.id()});
   if (absl::IsResourceExhausted(saved)) return saved;
   if (!saved.ok()) {
     // The new image may or may not have its name: refuse to build on either.

@@ -22,7 +22,7 @@ class DirectoryMirrorTest : public ::testing::Test {
     wire::Command command;
     command.op = OpId{++ops_};
     command.kind = wire::OpKind::kBatch;
-    txn::EncodeBatch(after.ChangeFrom(mirror_.directory(), command.op),
+    txn::EncodeBatch(after.DiffBatchFrom(mirror_.directory(), command.op),
                      &command.value);
     std::string payload;
     wire::EncodeCommand(command, &payload);
@@ -60,7 +60,7 @@ TEST_F(DirectoryMirrorTest, TracksAppliedShardSplits) {
   Reach(Split("h"), 2, Outcome::kOk, 2);
   EXPECT_TRUE(BeginsAt("d"));
   EXPECT_TRUE(BeginsAt("h"));
-  EXPECT_EQ(mirror_.Tables().size(), 3u);
+  EXPECT_EQ(mirror_.TableHistory().size(), 3u);
 }
 
 TEST_F(DirectoryMirrorTest, TimestampsAreRelativeToWorkloadStart) {
@@ -68,7 +68,7 @@ TEST_F(DirectoryMirrorTest, TimestampsAreRelativeToWorkloadStart) {
   Reach(Split("h"), 2, Outcome::kOk, 2);
   world_.StartScenarioClock();
   Reach(Split("k"), 3, Outcome::kOk, 3);
-  const std::vector<TimestampedTable> tables = mirror_.Tables();
+  const std::vector<TimestampedTable> tables = mirror_.TableHistory();
   ASSERT_EQ(tables.size(), 2u);
   EXPECT_EQ(tables[0].since, 0);
   EXPECT_EQ(tables[0].table.rows().size(), 3u);
@@ -90,7 +90,7 @@ TEST_F(DirectoryMirrorTest, IgnoresRetriedShardSplits) {
   const std::string split = Split("d");
   Reach(split, 1, Outcome::kOk, 1);
   Reach(split, 2, Outcome::kOk, 1);
-  EXPECT_EQ(mirror_.Tables().size(), 2u);
+  EXPECT_EQ(mirror_.TableHistory().size(), 2u);
 }
 
 }  // namespace

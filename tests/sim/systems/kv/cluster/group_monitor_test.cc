@@ -27,8 +27,8 @@ struct Recorder final : Oracle {
     wiped.push_back(death.disk_wiped);
   }
   void OnStateLost(NodeId, const absl::Status&) override { ++damaged; }
-  void OnView(const replica::ViewInstalled&) override { ++views; }
-  void OnRole(const replica::RoleChanged&) override { ++roles; }
+  void OnViewInstalled(const replica::ViewInstalled&) override { ++views; }
+  void OnRoleChanged(const replica::RoleChanged&) override { ++roles; }
 
   void OnTermReused(Term term) override { reused.push_back(term); }
 
@@ -52,10 +52,10 @@ TEST(GroupMonitor, TracksCurrentAndPreviousLeaderByTerm) {
   Listener listener;
   GroupMonitor watch({.group = kFirstDataGroup}, &listener);
   EXPECT_EQ(watch.leader(), kNoNode);
-  watch.OnRole(Leads(kOne, 1));
-  watch.OnRole(Leads(kTwo, 3));
-  watch.OnRole(Leads(kOne, 2));  // reported late
-  watch.OnRole(Leads(kTwo, 4));
+  watch.OnRoleChanged(Leads(kOne, 1));
+  watch.OnRoleChanged(Leads(kTwo, 3));
+  watch.OnRoleChanged(Leads(kOne, 2));  // reported late
+  watch.OnRoleChanged(Leads(kTwo, 4));
   EXPECT_EQ(watch.leader(), kTwo);
   EXPECT_EQ(watch.former_leader(), kOne);
   EXPECT_EQ(watch.leader_term(), Term(4));
@@ -73,9 +73,9 @@ TEST(GroupMonitor, TermReuseIsExcusedOnlyByLaterUndetectedDataLoss) {
     entries[0].index = LogIndex(1);
     watch.OnAppended({.node = node,
                       .incarnation = {},
-                      .before = {},
+                      .previous_term = {},
                       .entries = &entries,
-                      .leads = true});
+                      .is_leader = true});
   };
   lead(kOne, 1);
   watch.OnSilentLoss(kTwo, /*only_log=*/true);
@@ -121,8 +121,8 @@ TEST(GroupMonitor, ViewObserversReceiveOnlyViewChanges) {
   Recorder viewer;
   GroupMonitor watch({.group = kClusterGroup}, &listener);
   watch.AddViewObserver(&viewer);
-  watch.OnRole(Leads(kOne, 1));
-  watch.OnView({.node = kOne, .incarnation = {}});
+  watch.OnRoleChanged(Leads(kOne, 1));
+  watch.OnViewInstalled({.node = kOne, .incarnation = {}});
   EXPECT_EQ(viewer.views, 1);
   EXPECT_EQ(viewer.roles, 0);
 }

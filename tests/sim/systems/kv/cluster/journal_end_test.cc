@@ -14,8 +14,8 @@ namespace {
 TEST(JournalEnd, OnlyLastRecordCanBeMistakenForATornWrite) {
   const wal::SegmentHeader header{.wal = wal::WalId{7},
                                   .number = wal::SegmentNumber{1},
-                                  .start = Lsn{0},
-                                  .durable = Lsn{0}};
+                                  .start_lsn = Lsn{0},
+                                  .durable_lsn = Lsn{0}};
   const wal::SegmentIdentity identity(header.wal, header.number);
   std::string segment = wal::EncodeSegmentHeader(header);
   const std::uint64_t first = segment.size();

@@ -33,7 +33,7 @@ TEST(ScenarioToOptions, PassesSemiSyncReplicaCountToNodes) {
   EXPECT_EQ(node.replication.primary_backup.ack, AckRule::kSemiSync);
   EXPECT_EQ(node.replication.primary_backup.k, 2u);
   EXPECT_EQ(node.replication.self, NodeId(2));
-  EXPECT_EQ(ConfigServiceOptionsOf(scenario).copies, 2u);
+  EXPECT_EQ(ConfigServiceOptionsOf(scenario).required_backup_acks, 2u);
 }
 
 TEST(ScenarioToOptions, LargerCheckpointIntervalReservesMoreDiskSpace) {
@@ -60,13 +60,13 @@ TEST(ScenarioToOptions, ConfigServiceSyncsEvenIfReplicasDoNot) {
   const NodeId member(kConfigNodeBase + 1);
   EXPECT_EQ(NodeOptionsOf(scenario, member, true, 7).log.wal.sync,
             wal::SyncPolicy::kGroup);
-  EXPECT_TRUE(ConfigServiceOptionsOf(scenario).unsynced);
+  EXPECT_TRUE(ConfigServiceOptionsOf(scenario).acks_before_sync);
 }
 
 TEST(ScenarioToOptions, ScriptedFailoverIsFencedButNotAutomatic) {
   Scenario scenario;
   Kv(scenario).replication.primary_backup.failover = FailoverRule::kScripted;
-  EXPECT_FALSE(ConfigServiceOptionsOf(scenario).automatic);
+  EXPECT_FALSE(ConfigServiceOptionsOf(scenario).automatic_failover);
   EXPECT_TRUE(UsesConfigService(
       NodeOptionsOf(scenario, NodeId(1), true, 7).replication.primary_backup));
 }
@@ -79,7 +79,7 @@ TEST(ScenarioToOptions, PassesDiskSettingsToTheSimulatedDisk) {
       DiskOptionsOf(scenario, NodeId(3), 7);
   ASSERT_TRUE(disk.ok()) << disk.status();
   EXPECT_EQ(disk->capacity_bytes, std::uint64_t{1} << 20);
-  EXPECT_EQ(disk->disk, 3u);
+  EXPECT_EQ(disk->disk_id, 3u);
   EXPECT_EQ(disk->profile.sync_failure, SyncFailure::kStaysDirty);
   scenario.disk.after_fsync_error = AfterFsyncError::kReverts;
   EXPECT_EQ(DiskOptionsOf(scenario, NodeId(3), 7)->profile.sync_failure,

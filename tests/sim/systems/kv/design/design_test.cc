@@ -16,7 +16,7 @@ namespace {
 Scenario ScenarioOf(ReplicationModel model) {
   Scenario scenario;
   Kv(scenario).replication.model = model;
-  DesignOf(model).Fit(&scenario);
+  DesignOf(model).AdaptScenario(&scenario);
   return scenario;
 }
 
@@ -35,7 +35,7 @@ TEST(Design, DeclaredPropertiesMatchEngineCapabilities) {
     const DesignFacts& facts = DesignOf(model).facts();
     EXPECT_EQ(facts.has_log, can->has_log);
     EXPECT_EQ(facts.has_leader, can->has_leader);
-    EXPECT_EQ(facts.compare_and_set, Has(can->operations, wire::OpKind::kCas));
+    EXPECT_EQ(facts.supports_cas, Has(can->operations, wire::OpKind::kCas));
     EXPECT_EQ(DesignOf(model).UsesConfigEpochs(scenario),
               can->needs_config_service);
   }
@@ -76,11 +76,11 @@ TEST(Design, EveryReplicationModelHasGuaranteesAndADescription) {
 TEST(Design, RaftWitnessVotesButStoresNoData) {
   Scenario s = ScenarioOf(ReplicationModel::kRaft);
   s.cluster.nodes = 3;
-  EXPECT_EQ(DesignOf(s).CopiesOfAKey(s), 3u);
+  EXPECT_EQ(DesignOf(s).ReplicationFactor(s), 3u);
   EXPECT_EQ(DesignOf(s).CopiesWhenAcknowledged(s), 2u);
   EXPECT_EQ(DesignOf(s).WitnessOf(s), kNoNode);
   Kv(s).replication.raft.witness = true;
-  EXPECT_EQ(DesignOf(s).CopiesOfAKey(s), 2u);
+  EXPECT_EQ(DesignOf(s).ReplicationFactor(s), 2u);
   EXPECT_EQ(DesignOf(s).CopiesWhenAcknowledged(s), 1u);
   EXPECT_EQ(DesignOf(s).WitnessOf(s), NodeId(3));
   EXPECT_EQ(DesignOf(s).GuaranteesForOracles(s).witness, NodeId(3));
@@ -93,7 +93,7 @@ TEST(Design, RaftWitnessRequiresThreeNodesAndOneGroup) {
     Kv(s).replication.raft.witness = true;
     s.cluster.nodes = nodes;
     Kv(s.cluster).groups = groups;
-    DesignOf(s).Fit(&s);
+    DesignOf(s).AdaptScenario(&s);
     return Kv(s).replication.raft.witness;
   };
   EXPECT_FALSE(fits(2, 1));
@@ -110,7 +110,7 @@ TEST(Design, ChainReplicationForcesSynchronousAcks) {
     pb.ack = AckRule::kAsync;
     pb.visible = Visibility::kBeforeAck;
     pb.degrade = DegradeRule::kAsync;
-    DesignOf(s).Fit(&s);
+    DesignOf(s).AdaptScenario(&s);
     EXPECT_EQ(pb.ack, AckRule::kSync);
     EXPECT_EQ(pb.visible, Visibility::kAfterAck);
     EXPECT_EQ(pb.degrade, DegradeRule::kShrink);
@@ -145,7 +145,7 @@ TEST(Design, MultiLeaderWritesNeedOnlyALocalRegionAck) {
   EXPECT_FALSE(DesignOf(s).GuaranteesOfCopies(s).leaders_by_region);
   EXPECT_EQ(s.workload.mix.merge, 0u);
   q.scope = QuorumScope::kRegion;
-  DesignOf(s).Fit(&s);
+  DesignOf(s).AdaptScenario(&s);
   EXPECT_EQ(q.n, 5u);  // every node keeps every key
   EXPECT_EQ(q.w, 1u);
   EXPECT_EQ(q.r, 1u);
@@ -156,7 +156,7 @@ TEST(Design, MultiLeaderWritesNeedOnlyALocalRegionAck) {
   EXPECT_EQ(DesignOf(s).Title(s), "Multi-leader replication");
   // The versions of ABD need quorums of all owners.
   q.versions = VersionScheme::kAbd;
-  DesignOf(s).Fit(&s);
+  DesignOf(s).AdaptScenario(&s);
   EXPECT_EQ(q.scope, QuorumScope::kAll);
 }
 
@@ -164,17 +164,17 @@ TEST(Design, VersionSchemeDecidesIfConcurrentWritesAreKept) {
   Scenario s = ScenarioOf(ReplicationModel::kQuorum);
   VersionScheme& versions = Kv(s).replication.quorum.versions;
   const auto keeps = [&] {
-    return DesignOf(s).GuaranteesOfCopies(s).keeps_concurrent;
+    return DesignOf(s).GuaranteesOfCopies(s).keeps_siblings;
   };
   const auto adds = [&] {
     return Has(CapabilitiesOf(s)->operations, wire::OpKind::kBatch);
   };
-  versions = VersionScheme::kLww;
+  versions = VersionScheme::kLastWriterWins;
   EXPECT_FALSE(keeps() || adds());
-  versions = VersionScheme::kKeep;
+  versions = VersionScheme::kKeepSiblings;
   EXPECT_TRUE(keeps());
   EXPECT_FALSE(adds());
-  versions = VersionScheme::kMerge;
+  versions = VersionScheme::kMergeCrdts;
   EXPECT_TRUE(keeps() && adds());
 }
 
@@ -185,7 +185,7 @@ TEST(Design, RaftReliesOnOneDiskOnlyIfOtherVotersAreRemoved) {
   const auto leave = [&s](std::uint32_t node) {
     FaultSpec fault;
     fault.kind = FaultKind::kMembership;
-    fault.membership = MembershipAction::kRemove;
+    fault.membership_action = MembershipAction::kRemove;
     fault.nodes = {Target::Node(NodeId(node))};
     s.faults.timeline.push_back(fault);
   };

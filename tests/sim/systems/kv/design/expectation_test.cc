@@ -20,7 +20,7 @@ TEST(DesignGuarantees, LeaseReadsToleratePausesAndClockSteps) {
   EXPECT_EQ(ExpectationNames(scenario), "raft, lease reads");
   for (const FaultKind kind :
        {FaultKind::kPause, FaultKind::kSlowDisk, FaultKind::kClockStep}) {
-    EXPECT_EQ(MayViolate(scenario, {kind}), kNothing);
+    EXPECT_EQ(AllowedViolations(scenario, {kind}), kNothing);
   }
 }
 
@@ -30,7 +30,7 @@ TEST(DesignGuarantees, ExcessiveClockDriftMayBreakLeaseReads) {
   drift.kind = FaultKind::kClockDrift;
   drift.rate = 2 * std::int64_t{Kv(scenario).replication.raft.drift_bound};
   scenario.faults.timeline = {drift};
-  EXPECT_NE(MayViolate(scenario, {FaultKind::kClockDrift}) & kLin, 0);
+  EXPECT_NE(AllowedViolations(scenario, {FaultKind::kClockDrift}) & kLin, 0);
 }
 
 TEST(DesignGuarantees, FrozenClockMayBreakPrimaryLeaseReads) {
@@ -45,31 +45,31 @@ TEST(DesignGuarantees, FrozenClockMayBreakPrimaryLeaseReads) {
     Kv(scenario).replication.primary_backup.ack = ack;
     scenario.faults.timeline.clear();
     EXPECT_EQ(ExpectationNames(scenario), design);
-    EXPECT_EQ(MayViolate(scenario, {FaultKind::kPause}), kNothing);
+    EXPECT_EQ(AllowedViolations(scenario, {FaultKind::kPause}), kNothing);
     scenario.faults.timeline = {freeze};
-    EXPECT_EQ(MayViolate(scenario, {FaultKind::kPause}), kNothing)
+    EXPECT_EQ(AllowedViolations(scenario, {FaultKind::kPause}), kNothing)
         << "the freeze has not fired";
-    EXPECT_NE(MayViolate(scenario, {FaultKind::kClockFreeze}) & kLin, 0);
+    EXPECT_NE(AllowedViolations(scenario, {FaultKind::kClockFreeze}) & kLin, 0);
   }
 }
 
 TEST(DesignGuarantees, PauseMayBreakLeaderReadsWithoutALease) {
   Scenario scenario = LeaseReads();
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kLeader;
-  EXPECT_NE(MayViolate(scenario, {FaultKind::kPause}) & kLin, 0);
+  EXPECT_NE(AllowedViolations(scenario, {FaultKind::kPause}) & kLin, 0);
 }
 
 Scenario LastWriterWins() {
   Scenario scenario;
   Kv(scenario).replication.model = ReplicationModel::kQuorum;
-  Kv(scenario).replication.quorum.versions = VersionScheme::kLww;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kLastWriterWins;
   Kv(scenario).replication.quorum.repair = RepairRule::kBlocking;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kQuorum;
   return scenario;
 }
 
 TEST(DesignGuarantees, ClockSkewMayBreakLastWriterWins) {
-  EXPECT_NE(MayViolate(LastWriterWins(), {}) & kLin, 0);
+  EXPECT_NE(AllowedViolations(LastWriterWins(), {}) & kLin, 0);
 }
 
 TEST(DesignGuarantees, ReadBeforeAckDesignMayLoseUnsyncedWrites) {
@@ -79,11 +79,11 @@ TEST(DesignGuarantees, ReadBeforeAckDesignMayLoseUnsyncedWrites) {
   for (const auto failover : {FailoverRule::kFenced, FailoverRule::kUnfenced}) {
     pb.failover = failover;
     Kv(scenario).wal.sync = SyncPolicy::kGroup;
-    EXPECT_EQ(MayViolate(scenario, {FaultKind::kPowerLoss}) & kDur, 0);
+    EXPECT_EQ(AllowedViolations(scenario, {FaultKind::kPowerLoss}) & kDur, 0);
     Kv(scenario).wal.sync = SyncPolicy::kNone;
-    EXPECT_NE(MayViolate(scenario, {FaultKind::kPowerLoss}) & kDur, 0);
+    EXPECT_NE(AllowedViolations(scenario, {FaultKind::kPowerLoss}) & kDur, 0);
     // The hazards of its own row apply as well.
-    EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kLin, 0);
+    EXPECT_NE(AllowedViolations(scenario, {FaultKind::kCrash}) & kLin, 0);
   }
 }
 
@@ -102,12 +102,13 @@ TEST(DesignGuarantees, LastWriterWinsIsLinearizableWithExactClocks) {
   Scenario scenario = LastWriterWins();
   scenario.clocks.offset = {0, 0};
   scenario.clocks.drift = {0, 0};
-  EXPECT_EQ(MayViolate(scenario, {FaultKind::kPartition, FaultKind::kPause}),
-            kNothing);
-  EXPECT_NE(MayViolate(scenario, {FaultKind::kClockStep}) & kDur, 0);
+  EXPECT_EQ(
+      AllowedViolations(scenario, {FaultKind::kPartition, FaultKind::kPause}),
+      kNothing);
+  EXPECT_NE(AllowedViolations(scenario, {FaultKind::kClockStep}) & kDur, 0);
   // After a restart the clock continues from its durable bound, which is
   // ahead.
-  EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
+  EXPECT_NE(AllowedViolations(scenario, {FaultKind::kCrash}) & kDur, 0);
 }
 
 }  // namespace

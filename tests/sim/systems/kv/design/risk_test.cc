@@ -16,7 +16,7 @@ namespace {
 Scenario LwwQuorum() {
   Scenario scenario;
   Kv(scenario).replication.model = ReplicationModel::kQuorum;
-  Kv(scenario).replication.quorum.versions = VersionScheme::kLww;
+  Kv(scenario).replication.quorum.versions = VersionScheme::kLastWriterWins;
   Kv(scenario).replication.quorum.repair = RepairRule::kBlocking;
   scenario.workload.levels.read.kind = ReadLevelSpec::Kind::kQuorum;
   return scenario;
@@ -96,7 +96,9 @@ TEST(DesignRisk, SnapshotIsolationAllowsWriteSkew) {
 
 TEST(DesignRisk, LongPartitionMayResurrectDeletedKeys) {
   const auto fears_partitions = [](const Scenario& s) {
-    return (RiskOf(s).loses >> std::uint32_t(FaultClass::kPartition) & 1) != 0;
+    return (RiskOf(s).data_loss_causes >>
+                std::uint32_t(FaultClass::kPartition) &
+            1) != 0;
   };
   Scenario scenario = LwwQuorum();
   scenario.clocks.offset = {};
@@ -113,9 +115,9 @@ TEST(DesignRisk, WritesInMemoryMayBeLostInACrash) {
   Kv(scenario).replication.model = ReplicationModel::kSingle;
   scenario.cluster.nodes = 1;
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kMem;
-  EXPECT_NE(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
+  EXPECT_NE(AllowedViolations(scenario, {FaultKind::kCrash}) & kDur, 0);
   scenario.workload.levels.write.kind = WriteLevelSpec::Kind::kOs;
-  EXPECT_EQ(MayViolate(scenario, {FaultKind::kCrash}) & kDur, 0);
+  EXPECT_EQ(AllowedViolations(scenario, {FaultKind::kCrash}) & kDur, 0);
 }
 
 TEST(DesignRisk, ReportsNonOverlappingQuorums) {
@@ -127,8 +129,9 @@ TEST(DesignRisk, ReportsNonOverlappingQuorums) {
   Kv(scenario).replication.quorum.w = 2;
   const Risk overlaps = RiskOf(scenario);
   EXPECT_EQ(RiskText(overlaps).find("R + W <= N"), std::string::npos);
-  EXPECT_EQ(overlaps.loses & ~weak.loses, 0u) << "it must be the safer one";
-  EXPECT_NE(overlaps.loses, weak.loses);
+  EXPECT_EQ(overlaps.data_loss_causes & ~weak.data_loss_causes, 0u)
+      << "it must be the safer one";
+  EXPECT_NE(overlaps.data_loss_causes, weak.data_loss_causes);
 }
 
 TEST(DesignRisk, DependsOnClientReadAndWriteLevels) {
@@ -260,14 +263,14 @@ TEST(DesignRisk, DoesNotDependOnTheFaultsOfTheScenario) {
   for (const ReplicationModel model : AllModels()) {
     Scenario scenario;
     Kv(scenario).replication.model = model;
-    DesignOf(model).Fit(&scenario);
+    DesignOf(model).AdaptScenario(&scenario);
     const Risk calm = RiskOf(scenario);
     FaultSpec fault;
     fault.id = "power";
     fault.kind = FaultKind::kPowerLoss;
     scenario.faults.timeline = {fault};
-    EXPECT_EQ(RiskOf(scenario).loses, calm.loses);
-    EXPECT_EQ(RiskOf(scenario).stale, calm.stale);
+    EXPECT_EQ(RiskOf(scenario).data_loss_causes, calm.data_loss_causes);
+    EXPECT_EQ(RiskOf(scenario).stale_read_causes, calm.stale_read_causes);
   }
 }
 
@@ -277,13 +280,14 @@ TEST(DesignRisk, IncludesEveryDataLossThatTheChecksAllow) {
   for (const ReplicationModel model : AllModels()) {
     Scenario scenario;
     Kv(scenario).replication.model = model;
-    DesignOf(model).Fit(&scenario);
+    DesignOf(model).AdaptScenario(&scenario);
     for (std::size_t i = 0; i < kFaultKindCount; ++i) {
       const auto kind = FaultKind(i);
-      if ((MayViolate(scenario, {kind}) & kDur) == 0) continue;
+      if ((AllowedViolations(scenario, {kind}) & kDur) == 0) continue;
       const std::uint32_t none = 1u << std::uint32_t(FaultClass::kNone);
-      const std::uint32_t bit = 1u << std::uint32_t(InfoOf(kind).breaks);
-      EXPECT_NE(RiskOf(scenario).loses & (bit | none), 0u) << InfoOf(kind).name;
+      const std::uint32_t bit = 1u << std::uint32_t(InfoOf(kind).fault_class);
+      EXPECT_NE(RiskOf(scenario).data_loss_causes & (bit | none), 0u)
+          << InfoOf(kind).name;
     }
   }
 }
@@ -306,7 +310,7 @@ TEST(FaultTolerance, TolerableNodeLossesDependOnQuorumSizes) {
   quorum.sloppy = true;
   EXPECT_EQ(ToleratedNodeFailures(scenario), 3u)
       << "any two nodes take a write";
-  quorum.versions = VersionScheme::kKeep;
+  quorum.versions = VersionScheme::kKeepSiblings;
   EXPECT_EQ(ToleratedNodeFailures(scenario), 1u)
       << "a write reads from two owners";
 }

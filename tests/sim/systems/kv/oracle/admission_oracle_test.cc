@@ -26,7 +26,8 @@ class AdmissionOracleTest : public testing::Test, public FakeProbe {
     view.primary = primary;
     view.members = {kPrimary, kBackup, kLate};
     view.in_sync = std::move(in_sync);
-    oracle_.OnView({.node = NodeId(1001), .incarnation = {}, .view = &view});
+    oracle_.OnViewInstalled(
+        {.node = NodeId(1001), .incarnation = {}, .view = &view});
   }
   void Holds(NodeId node, std::uint64_t term, std::uint64_t index) {
     const replication::Promise promise{{Term(term), LogIndex(index)}, {}, {}};
@@ -38,8 +39,8 @@ class AdmissionOracleTest : public testing::Test, public FakeProbe {
                                  .key = "k",
                                  .version = {},
                                  .position = {Term(term), LogIndex(index)},
-                                 .asked = {},
-                                 .given = {}});
+                                 .requested_level = {},
+                                 .delivered_level = {}});
   }
   std::string Rule() const {
     return log_.findings().empty() ? "" : log_.findings()[0].rule;
@@ -55,7 +56,7 @@ TEST_F(AdmissionOracleTest, AcceptsCaughtUpBackupJoiningInSyncSet) {
   Holds(kLate, 1, 5);
   Grant(2, kPrimary, {kPrimary, kBackup, kLate});
   EXPECT_EQ(Rule(), "");
-  EXPECT_EQ(oracle_.checked(), 1u);
+  EXPECT_EQ(oracle_.check_count(), 1u);
 }
 
 TEST_F(AdmissionOracleTest, FlagsNewInSyncBackupMissingAnAckedWrite) {
@@ -77,7 +78,7 @@ TEST_F(AdmissionOracleTest, SkipsBackupsThatWereAlreadyInSync) {
   Grant(2, kPrimary, {kPrimary, kBackup});
   Grant(3, kBackup, {kPrimary, kBackup});
   Grant(3, kBackup, {kPrimary, kBackup});  // from another member
-  EXPECT_EQ(oracle_.checked(), 0u);
+  EXPECT_EQ(oracle_.check_count(), 0u);
 }
 
 }  // namespace

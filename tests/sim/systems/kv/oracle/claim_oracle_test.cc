@@ -37,8 +37,8 @@ class ClaimOracleTest : public testing::Test, public FakeProbe {
                                  .key = "k",
                                  .version = {},
                                  .position = {Term(1), LogIndex(index)},
-                                 .asked = {},
-                                 .given = {given, copies}});
+                                 .requested_level = {},
+                                 .delivered_level = {given, copies}});
     oracle_.AfterEvent({});
   }
   std::string Rule() const {
@@ -48,19 +48,20 @@ class ClaimOracleTest : public testing::Test, public FakeProbe {
   World world_;
   FindingLog log_;
   std::map<NodeId, LogIndex> durable_;  // of the replicas that are up
-  ClaimOracle oracle_{{kN1, kN2, kN3}, {.all = 3}, this, &log_};
+  ClaimOracle oracle_{{kN1, kN2, kN3}, {.copies_for_all = 3}, this, &log_};
 };
 
 TEST_F(ClaimOracleTest, FlagsWriteAckedBelowItsRequestedLevel) {
   durable_ = {{kN1, LogIndex(5)}, {kN2, LogIndex(5)}};
-  ClaimOracle strict({kN1, kN2, kN3}, {.all = 3, .as_asked = true}, this,
+  ClaimOracle strict({kN1, kN2, kN3},
+                     {.copies_for_all = 3, .check_requested_level = true}, this,
                      &log_);
   strict.OnWriteAcknowledged({.node = kN1,
                               .key = "k",
                               .version = {},
                               .position = {Term(1), LogIndex(5)},
-                              .asked = {WriteLevelKind::kAll, 0},
-                              .given = {WriteLevelKind::kCopies, 2}});
+                              .requested_level = {WriteLevelKind::kAll, 0},
+                              .delivered_level = {WriteLevelKind::kCopies, 2}});
   strict.AfterEvent({});
   EXPECT_EQ(Rule(), "claim");
 }
@@ -72,7 +73,7 @@ TEST_F(ClaimOracleTest, FlagsAckThatOverstatesReplicaCount) {
   EXPECT_EQ(Rule(), "");
   Answers(6, WriteLevelKind::kCopies, 2);
   EXPECT_EQ(Rule(), "claim");
-  EXPECT_EQ(oracle_.checked(), 2u);
+  EXPECT_EQ(oracle_.check_count(), 2u);
 }
 
 TEST_F(ClaimOracleTest, WriteLevelAllRequiresEveryInSyncReplica) {
@@ -80,7 +81,8 @@ TEST_F(ClaimOracleTest, WriteLevelAllRequiresEveryInSyncReplica) {
   Promises(kN2, 5);
   const replication::ClusterView view{
       Epoch(2), kN1, {kN1, kN2, kN3}, {kN1, kN2}};
-  oracle_.OnView({.node = kN1, .incarnation = Incarnation(1), .view = &view});
+  oracle_.OnViewInstalled(
+      {.node = kN1, .incarnation = Incarnation(1), .view = &view});
   Answers(5, WriteLevelKind::kAll);
   EXPECT_EQ(Rule(), "");
   Answers(6, WriteLevelKind::kAll);
@@ -110,9 +112,9 @@ TEST_F(ClaimOracleTest, CountsSnapshotsButNotCopiesOnNonMembers) {
   Promises(NodeId(9), 6);
   Answers(6, WriteLevelKind::kCopies, 2);
   EXPECT_EQ(Rule(), "claim");
-  oracle_.OnInstalled({.node = kN3,
-                       .incarnation = Incarnation(1),
-                       .position = {Term(1), LogIndex(6)}});
+  oracle_.OnSnapshotInstalled({.node = kN3,
+                               .incarnation = Incarnation(1),
+                               .position = {Term(1), LogIndex(6)}});
   Answers(6, WriteLevelKind::kCopies, 2);
   EXPECT_EQ(log_.total(), 1u);
 }
@@ -120,7 +122,7 @@ TEST_F(ClaimOracleTest, CountsSnapshotsButNotCopiesOnNonMembers) {
 TEST_F(ClaimOracleTest, SkipsWritesAckedAtLocalLevel) {
   Answers(6, WriteLevelKind::kLocal);
   EXPECT_EQ(Rule(), "");
-  EXPECT_EQ(oracle_.checked(), 0u);
+  EXPECT_EQ(oracle_.check_count(), 0u);
 }
 
 }  // namespace

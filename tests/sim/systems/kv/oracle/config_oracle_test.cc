@@ -65,7 +65,8 @@ class ConfigOracleTest : public testing::Test {
                                         Set({1, 2, 3}),
                                         std::move(in_sync),
                                         {Term(1), LogIndex(floor)}};
-    oracle_.OnView({.node = NodeId(1001), .incarnation = {}, .view = &view});
+    oracle_.OnViewInstalled(
+        {.node = NodeId(1001), .incarnation = {}, .view = &view});
   }
   void Leads(std::uint64_t term, Nodes voters, Nodes next = {}) {
     status_.role = replication::Role::kLeader;
@@ -73,12 +74,12 @@ class ConfigOracleTest : public testing::Test {
     status_.voters = std::move(voters);
     status_.voters_next = std::move(next);
     ++status_.voters_version;
-    oracle_.OnRole({.node = NodeId(1),
-                    .incarnation = {},
-                    .role = status_.role,
-                    .term = status_.term,
-                    .leader = NodeId(1),
-                    .meta = {}});
+    oracle_.OnRoleChanged({.node = NodeId(1),
+                           .incarnation = {},
+                           .role = status_.role,
+                           .term = status_.term,
+                           .leader = NodeId(1),
+                           .meta = {}});
     oracle_.AfterEvent(NodeId(1), &status_);
   }
 

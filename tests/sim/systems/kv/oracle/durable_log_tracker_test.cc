@@ -23,8 +23,10 @@ class HeldLogsTest : public testing::Test, public FakeProbe {
     for (const LogPosition& at : positions) {
       entries.push_back({.term = at.term, .index = at.index, .payload = {}});
     }
-    logs_.OnAppended(
-        {.node = node, .incarnation = {}, .before = {}, .entries = &entries});
+    logs_.OnAppended({.node = node,
+                      .incarnation = {},
+                      .previous_term = {},
+                      .entries = &entries});
   }
 
   DurableLogTracker logs_{{kFirst, kSecond}, this};
@@ -32,27 +34,27 @@ class HeldLogsTest : public testing::Test, public FakeProbe {
 
 TEST_F(HeldLogsTest, CountsEntryAsACopyOnlyOnceDurable) {
   Append(kFirst, {Entry(1, 1), Entry(1, 2)});
-  EXPECT_EQ(logs_.Copies(Entry(1, 1)), 0u);
-  logs_.Held(kFirst, Entry(1, 1));
-  EXPECT_EQ(logs_.Copies(Entry(1, 1)), 1u);
-  EXPECT_EQ(logs_.Copies(Entry(1, 2)), 0u);
+  EXPECT_EQ(logs_.CountCopies(Entry(1, 1)), 0u);
+  logs_.NoteDurable(kFirst, Entry(1, 1));
+  EXPECT_EQ(logs_.CountCopies(Entry(1, 1)), 1u);
+  EXPECT_EQ(logs_.CountCopies(Entry(1, 2)), 0u);
 }
 
 TEST_F(HeldLogsTest, EntryWithADifferentTermIsNotACopy) {
   Append(kFirst, {Entry(1, 1), Entry(1, 2)});
-  logs_.Held(kFirst, Entry(1, 2));
+  logs_.NoteDurable(kFirst, Entry(1, 2));
   EXPECT_FALSE(logs_.Holds(kFirst, Entry(2, 2)));
   EXPECT_TRUE(logs_.Holds(kFirst, Entry(1, 2)));
 }
 
 TEST_F(HeldLogsTest, EntryAppendedAfterTruncationIsNotYetDurable) {
   Append(kFirst, {Entry(1, 1), Entry(1, 2), Entry(1, 3)});
-  logs_.Held(kFirst, Entry(1, 3));
+  logs_.NoteDurable(kFirst, Entry(1, 3));
   Append(kFirst, {Entry(2, 2)});
   EXPECT_FALSE(logs_.Holds(kFirst, Entry(2, 2)));
   EXPECT_EQ(logs_.TermAt(kFirst, LogIndex(2)), Term(2));
   EXPECT_EQ(logs_.TermAt(kFirst, LogIndex(3)), Term());
-  logs_.Held(kFirst, Entry(2, 2));
+  logs_.NoteDurable(kFirst, Entry(2, 2));
   EXPECT_TRUE(logs_.Holds(kFirst, Entry(2, 2)));
   // It was a copy when the leader of term 1 counted it.
   EXPECT_TRUE(logs_.Holds(kFirst, Entry(1, 3)));
@@ -60,13 +62,13 @@ TEST_F(HeldLogsTest, EntryAppendedAfterTruncationIsNotYetDurable) {
 
 TEST_F(HeldLogsTest, DurableEntryImpliesEarlierTermsAreDurable) {
   Append(kFirst, {Entry(1, 1), Entry(1, 2), Entry(3, 3), Entry(3, 4)});
-  logs_.Held(kFirst, Entry(3, 3));
+  logs_.NoteDurable(kFirst, Entry(3, 3));
   EXPECT_TRUE(logs_.Holds(kFirst, Entry(1, 2)));
   EXPECT_FALSE(logs_.Holds(kFirst, Entry(3, 4)));
 }
 
 TEST_F(HeldLogsTest, SnapshotCoversAllEarlierEntries) {
-  logs_.OnInstalled(
+  logs_.OnSnapshotInstalled(
       {.node = kSecond, .incarnation = {}, .position = Entry(4, 9)});
   EXPECT_TRUE(logs_.Holds(kSecond, Entry(2, 5)));
   EXPECT_TRUE(logs_.Holds(kSecond, Entry(4, 9)));

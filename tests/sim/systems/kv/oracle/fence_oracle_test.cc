@@ -11,7 +11,7 @@ class FenceOracleTest : public testing::Test {
 
   void Acknowledges(std::uint32_t node, std::uint64_t epoch) {
     const replication::Promise promise{{Term(epoch), LogIndex(9)}, {}, {}};
-    replica::PromisingMessageSent sent;
+    replica::PromiseSent sent;
     sent.node = NodeId(node);
     sent.is_reply = true;
     sent.promise = &promise;
@@ -20,18 +20,18 @@ class FenceOracleTest : public testing::Test {
   void Acts(std::uint32_t node, std::uint64_t epoch,
             replication::Role role = replication::Role::kLeader,
             std::uint32_t incarnation = 1) {
-    oracle_.OnRole({.node = NodeId(node),
-                    .incarnation = Incarnation(incarnation),
-                    .role = role,
-                    .term = Term(epoch),
-                    .leader = {},
-                    .meta = {}});
+    oracle_.OnRoleChanged({.node = NodeId(node),
+                           .incarnation = Incarnation(incarnation),
+                           .role = role,
+                           .term = Term(epoch),
+                           .leader = {},
+                           .meta = {}});
   }
   void Granted(std::uint64_t epoch, std::uint32_t node) {
     replication::ClusterView view;
     view.epoch = Epoch(epoch);
     view.primary = NodeId(node);
-    oracle_.OnView({.node = {}, .incarnation = {}, .view = &view});
+    oracle_.OnViewInstalled({.node = {}, .incarnation = {}, .view = &view});
   }
 
   World world_;
@@ -86,13 +86,13 @@ TEST_F(FenceOracleTest, SkipsEpochOwnerCheckWithoutFencing) {
   replication::ClusterView view;
   view.epoch = Epoch(3);
   view.primary = NodeId(2);
-  lenient.OnView({.node = {}, .incarnation = {}, .view = &view});
-  lenient.OnRole({.node = NodeId(1),
-                  .incarnation = Incarnation(1),
-                  .role = replication::Role::kLeader,
-                  .term = Term(3),
-                  .leader = {},
-                  .meta = {}});
+  lenient.OnViewInstalled({.node = {}, .incarnation = {}, .view = &view});
+  lenient.OnRoleChanged({.node = NodeId(1),
+                         .incarnation = Incarnation(1),
+                         .role = replication::Role::kLeader,
+                         .term = Term(3),
+                         .leader = {},
+                         .meta = {}});
   EXPECT_EQ(log_.total(), 0u);
 }
 

@@ -48,7 +48,7 @@ TEST_F(KeptLogOracleTest, FullDiskSuspendsRetentionUntilRestart) {
 }
 
 TEST_F(KeptLogOracleTest, SnapshotExcusesCompactionOnlyUpToItsIndex) {
-  oracle_.OnInstalling({kN1, Incarnation(1), At(1, 50)});
+  oracle_.OnSnapshotInstalling({kN1, Incarnation(1), At(1, 50)});
   Show(10, kKeep);
   Show(50, 0);
   EXPECT_EQ(log_.total(), 0u);

@@ -16,17 +16,19 @@ class LeaderLogsTest : public testing::Test {
     for (const LogPosition at : positions) {
       entries.push_back({.term = at.term, .index = at.index, .payload = {}});
     }
-    leader_logs_.OnAppended(
-        {.node = node, .incarnation = {}, .before = {}, .entries = &entries});
+    leader_logs_.OnAppended({.node = node,
+                             .incarnation = {},
+                             .previous_term = {},
+                             .entries = &entries});
   }
   void Lead(NodeId node, LogPosition first) {
     Append(node, first);
-    leader_logs_.OnRole({.node = node,
-                         .incarnation = {},
-                         .role = replication::Role::kLeader,
-                         .term = first.term,
-                         .leader = node,
-                         .meta = {}});
+    leader_logs_.OnRoleChanged({.node = node,
+                                .incarnation = {},
+                                .role = replication::Role::kLeader,
+                                .term = first.term,
+                                .leader = node,
+                                .meta = {}});
   }
   void Reboot(NodeId node, LogPosition finds) {
     leader_logs_.OnDeath({.node = node, .incarnation = {}, .power_lost = true});

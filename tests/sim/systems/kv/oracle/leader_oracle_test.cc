@@ -17,7 +17,7 @@ class LeaderOracleTest : public testing::Test {
     changed.role = role;
     changed.term = Term(term);
     changed.meta = MetaVersion(term);
-    oracle_.OnRole(changed);
+    oracle_.OnRoleChanged(changed);
   }
   std::size_t found() const { return log_.findings().size(); }
 
@@ -83,7 +83,7 @@ class UnfencedLeaderTest : public LeaderOracleTest {
                      .disk_wiped = false});
   }
   void Says(const replication::Promise& promise) {
-    replica::PromisingMessageSent sent;
+    replica::PromiseSent sent;
     sent.node = NodeId(1);
     sent.promise = &promise;
     oracle_.OnPromise(sent);

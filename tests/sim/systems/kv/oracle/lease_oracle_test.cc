@@ -33,7 +33,7 @@ TEST_F(LeaseOracleTest, AcceptsConsecutiveLeases) {
   Event(2);
   Event(1);
   EXPECT_EQ(log_.total(), 0u);
-  EXPECT_EQ(oracle_.checked(), 2u);
+  EXPECT_EQ(oracle_.check_count(), 2u);
 }
 
 TEST_F(LeaseOracleTest, FlagsOverlappingLeases) {
@@ -63,9 +63,9 @@ TEST_F(LeaseOracleTest, FlagsNewPrimaryBeforeOldLeaseExpires) {
     replication::ClusterView view;
     view.epoch = Epoch(epoch);
     view.primary = NodeId(primary);
-    oracle_.OnView({.node = NodeId(kConfigNodeBase + 1),
-                    .incarnation = Incarnation(1),
-                    .view = &view});
+    oracle_.OnViewInstalled({.node = NodeId(kConfigNodeBase + 1),
+                             .incarnation = Incarnation(1),
+                             .view = &view});
   };
   left_[NodeId(1)] = 5;
   Event(1);
@@ -94,11 +94,11 @@ TEST_F(LeaseOracleTest, FlagsRemovalOfChainMemberThatHoldsALease) {
   view.in_sync = {NodeId(1), NodeId(2), NodeId(3)};
   const replica::ViewInstalled installed{
       .node = NodeId(kConfigNodeBase + 1), .incarnation = {}, .view = &view};
-  chain.OnView(installed);
+  chain.OnViewInstalled(installed);
   EXPECT_EQ(log_.total(), 0u);
   view.epoch = Epoch(3);
   view.in_sync = {NodeId(1), NodeId(2)};
-  chain.OnView(installed);
+  chain.OnViewInstalled(installed);
   EXPECT_EQ(log_.total(), 1u);
 }
 

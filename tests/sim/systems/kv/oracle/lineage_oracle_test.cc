@@ -35,11 +35,11 @@ class LineageOracleTest : public testing::Test {
   }
   void Install(NodeId node, std::uint64_t term, std::uint64_t index,
                std::uint64_t digest) {
-    replica::SnapshotInstalledAt installed;
+    replica::SnapshotInstallFinished installed;
     installed.node = node;
     installed.position = {Term(term), LogIndex(index)};
     installed.state_digest = digest;
-    oracle_.OnInstalled(installed);
+    oracle_.OnSnapshotInstalled(installed);
   }
   void Answer(NodeId node, std::uint64_t index, std::uint64_t write) {
     replica::WriteAcknowledged answer;
@@ -57,7 +57,8 @@ TEST_F(LineageOracleTest, WriteAppliedOnASurvivingReplicaIsKept) {
   Apply(kN1, 1, 1, 10);
   Answer(kN1, 1, 7);
   Apply(kN2, 1, 1, 10);
-  EXPECT_EQ(oracle_.Kept({{kN2, LogIndex(1)}}), (Fates{{OpId(7), true}}));
+  EXPECT_EQ(oracle_.SurvivalByOp({{kN2, LogIndex(1)}}),
+            (Fates{{OpId(7), true}}));
 }
 
 TEST_F(LineageOracleTest, WriteOverwrittenByANewPrimaryIsLost) {
@@ -69,7 +70,7 @@ TEST_F(LineageOracleTest, WriteOverwrittenByANewPrimaryIsLost) {
   Answer(kN2, 2, 8);
   // The old primary is rebuilt from the new one.
   Install(kN1, 2, 3, 31);
-  EXPECT_EQ(oracle_.Kept({{kN1, LogIndex(3)}, {kN2, LogIndex(3)}}),
+  EXPECT_EQ(oracle_.SurvivalByOp({{kN1, LogIndex(3)}, {kN2, LogIndex(3)}}),
             (Fates{{OpId(7), false}, {OpId(8), true}}));
 }
 
@@ -79,7 +80,7 @@ TEST_F(LineageOracleTest, WriteForgottenInAPowerLossIsLost) {
   Answer(kN1, 3, 8);
   oracle_.OnDeath({.node = kN1, .incarnation = {}, .power_lost = true});
   Apply(kN1, 2, 3, 31);
-  EXPECT_EQ(oracle_.Kept({{kN1, LogIndex(3)}}),
+  EXPECT_EQ(oracle_.SurvivalByOp({{kN1, LogIndex(3)}}),
             (Fates{{OpId(7), true}, {OpId(8), false}}));
 }
 
@@ -88,14 +89,15 @@ TEST_F(LineageOracleTest, WriteOnlyOnAWipedDiskIsLost) {
   Answer(kN1, 1, 7);
   oracle_.OnDeath({.node = kN1, .incarnation = {}, .disk_wiped = true});
   Apply(kN1, 2, 1, 11);
-  EXPECT_EQ(oracle_.Kept({{kN1, LogIndex(1)}}), (Fates{{OpId(7), false}}));
+  EXPECT_EQ(oracle_.SurvivalByOp({{kN1, LogIndex(1)}}),
+            (Fates{{OpId(7), false}}));
 }
 
 TEST_F(LineageOracleTest, GivesNoVerdictAfterAnUnknownSnapshot) {
   Apply(kN1, 1, 1, 10);
   Answer(kN1, 1, 7);
   Install(kN2, 3, 5, 99);  // an entry that no replica was seen to execute
-  EXPECT_TRUE(oracle_.Kept({{kN2, LogIndex(5)}}).empty());
+  EXPECT_TRUE(oracle_.SurvivalByOp({{kN2, LogIndex(5)}}).empty());
 }
 
 TEST_F(LineageOracleTest, ReportsDroppedWriteAndItsReplacementTerm) {
@@ -112,12 +114,12 @@ TEST_F(LineageOracleTest, ReportsDroppedWriteAndItsReplacementTerm) {
   EXPECT_EQ(forks->dropped[0].op, OpId(8));
   EXPECT_EQ(forks->dropped[0].entry, second);
   EXPECT_EQ(forks->dropped[0].replacing_term, Term(3));
-  EXPECT_FALSE(forks->dropped[0].repeated);
-  EXPECT_TRUE(forks->dropped[0].takes_effect);
-  EXPECT_EQ(forks->kept.back(), Term(3));
+  EXPECT_FALSE(forks->dropped[0].was_duplicate);
+  EXPECT_TRUE(forks->dropped[0].reapplied_after_fork);
+  EXPECT_EQ(forks->surviving_terms.back(), Term(3));
   const auto other = oracle_.ForksFrom({{kN1, LogIndex(2)}});
   ASSERT_TRUE(other.has_value());
-  EXPECT_LT(other->kept.back(), Term(3));
+  EXPECT_LT(other->surviving_terms.back(), Term(3));
 }
 
 TEST_F(LineageOracleTest, DroppedDuplicateRequestIsNotALostWrite) {
@@ -127,8 +129,8 @@ TEST_F(LineageOracleTest, DroppedDuplicateRequestIsNotALostWrite) {
   const auto forks = oracle_.ForksFrom({{kN2, LogIndex(1)}});
   ASSERT_TRUE(forks.has_value());
   ASSERT_EQ(forks->dropped.size(), 1u);
-  EXPECT_TRUE(forks->dropped[0].repeated);
-  EXPECT_FALSE(forks->dropped[0].takes_effect);
+  EXPECT_TRUE(forks->dropped[0].was_duplicate);
+  EXPECT_FALSE(forks->dropped[0].reapplied_after_fork);
 }
 
 // The primary of term 2 replaces entry 2. The other replica stores its

@@ -31,12 +31,12 @@ class LogOracleTest : public testing::Test {
     }
     oracle_->OnAppended({.node = node,
                          .incarnation = {},
-                         .before = Term(before),
+                         .previous_term = Term(before),
                          .entries = &entries});
   }
   std::vector<std::string> Found() const {
     std::vector<std::string> found;
-    for (const Finding& f : log_.findings()) found.push_back(f.text);
+    for (const OracleViolation& f : log_.findings()) found.push_back(f.text);
     return found;
   }
   using V = std::vector<std::string>;
@@ -52,7 +52,7 @@ TEST_F(LogOracleTest, AcceptsIdenticalEntriesOnSeveralReplicas) {
   Append(kN2, 0, 1, {{1, "a"}});
   Append(kN2, 1, 2, {{1, "b"}});
   EXPECT_EQ(Found(), V{});
-  EXPECT_EQ(oracle_->checked(), 4u);
+  EXPECT_EQ(oracle_->check_count(), 4u);
 }
 
 TEST_F(LogOracleTest, AllowsDifferentTermsAtTheSameIndex) {

@@ -17,14 +17,14 @@ class OwnerOracleTest : public testing::Test {
 
   // A replica of `group` executes `change` as entry `index` of its log.
   void Execute(GroupId group, Ownership* owned, std::uint64_t index,
-               const Change& change, shard::Contents held = {}) {
+               const Change& change, shard::RangeSummary held = {}) {
     ASSERT_EQ(owned->Apply(change), shard::ChangeResult::Status::kDone);
-    oracle_.OnOwnership({.node = NodeId(1),
-                         .group = group,
-                         .position = {Term(1), LogIndex(index)},
-                         .change = &change,
-                         .owned = owned,
-                         .held = held});
+    oracle_.OnOwnershipChanged({.node = NodeId(1),
+                                .group = group,
+                                .position = {Term(1), LogIndex(index)},
+                                .change = &change,
+                                .owned = owned,
+                                .range_contents = held});
   }
   static Change Of(Change::Kind kind) {
     return {.kind = kind, .keys = {"a", "m"}, .epoch = ShardEpoch(1)};
@@ -45,7 +45,7 @@ TEST_F(OwnerOracleTest, AcceptsShardMoveThatFreezesSourceFirst) {
   table_.Assign("a", kB, ShardEpoch(1));
   oracle_.OnTable(table_);
   EXPECT_EQ(log_.total(), 0u);
-  EXPECT_EQ(oracle_.checked(), 2u);
+  EXPECT_EQ(oracle_.check_count(), 2u);
 }
 
 TEST_F(OwnerOracleTest, FlagsShardGrantedBeforeSourceIsFrozen) {
@@ -72,7 +72,7 @@ TEST_F(OwnerOracleTest, AllowsOldOwnerInDirectoryOnlyDuringAMove) {
 }
 
 TEST_F(OwnerOracleTest, FlagsShardWhoseDataChangesDuringAMove) {
-  shard::Contents held;
+  shard::RangeSummary held;
   held.Add("b", false, OpId(7), "value", false);
   Execute(kA, &a_, 5, Of(Change::Kind::kFreeze), held);
   Execute(kB, &b_, 9, Of(Change::Kind::kGrant));
@@ -88,7 +88,7 @@ TEST_F(OwnerOracleTest, FlagsGroupServingKeysThatItDoesNotOwn) {
     oracle_.OnServed({.node = NodeId(1),
                       .group = group,
                       .keys = {"b", "c"},
-                      .routed = ShardEpoch(epoch),
+                      .routing_epoch = ShardEpoch(epoch),
                       .at = LogIndex(at)});
   };
   serve(kA, 0, 4);   // before it was frozen

@@ -35,7 +35,7 @@ class PromiseOracleTest : public testing::Test, public FakeProbe {
     replication::Promise promise;
     promise.log = {Term(term), LogIndex(index)};
     promise.meta = MetaVersion(meta);
-    replica::PromisingMessageSent sent;
+    replica::PromiseSent sent;
     sent.node = kN1;
     sent.promise = &promise;
     oracle->OnPromise(sent);
@@ -44,7 +44,7 @@ class PromiseOracleTest : public testing::Test, public FakeProbe {
                       std::uint64_t index) {
     replication::Promise promise;
     promise.written = {Term(term), LogIndex(index)};
-    replica::PromisingMessageSent sent;
+    replica::PromiseSent sent;
     sent.node = kN1;
     sent.promise = &promise;
     oracle->OnPromise(sent);
@@ -59,12 +59,12 @@ class PromiseOracleTest : public testing::Test, public FakeProbe {
     replica::RoleChanged role;
     role.node = kN1;
     role.term = Term(term);
-    oracle->OnRole(role);
+    oracle->OnRoleChanged(role);
   }
   void Log(std::uint64_t term, std::uint64_t last, std::uint64_t durable) {
     view_.log_last = {Term(term), LogIndex(last)};
     view_.durable.log = {Term(term), LogIndex(durable)};
-    view_.log_proven = view_.durable.log;
+    view_.log_loss_detectable_upto = view_.durable.log;
   }
   void Die(PromiseOracle* oracle, bool power, bool wiped) {
     oracle->OnDeath({.node = kN1,
@@ -88,7 +88,7 @@ TEST_F(PromiseOracleTest, AcceptsAckOfDurableEntries) {
   Promise(&oracle, 1, 5);
   EndOfEvent(&oracle);
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle.checked(), 1u);
+  EXPECT_EQ(oracle.check_count(), 1u);
 }
 
 TEST_F(PromiseOracleTest, FlagsAckBeforeEntryIsDurable) {
@@ -112,7 +112,7 @@ TEST_F(PromiseOracleTest, FlagsAckedEntryMissingFromDurableImage) {
     // Only the promises 1, 8 and 64 are checked by a recovery.
     EXPECT_EQ(found(), i < 8 ? 1u : i < 64 ? 2u : 3u);
   }
-  EXPECT_EQ(oracle.shadows_checked(), 3u);
+  EXPECT_EQ(oracle.shadow_recoveries(), 3u);
 }
 
 TEST_F(PromiseOracleTest, FlagsVoteSentBeforeHardStateIsDurable) {
@@ -160,7 +160,7 @@ TEST_F(PromiseOracleTest, NewLeaderMayOverwriteAckedEntries) {
   replica::RoleChanged role;
   role.node = kN1;
   role.term = newer.term;
-  oracle.OnRole(role);
+  oracle.OnRoleChanged(role);
   Log(2, 7, 7);
   EndOfEvent(&oracle, EventKind::kDelivery);
   Promise(&oracle, 1, 3);
@@ -179,7 +179,7 @@ TEST_F(PromiseOracleTest, NewLeaderMayTruncateAckedEntries) {
   replica::RoleChanged role;
   role.node = kN1;
   role.term = newer.term;
-  oracle.OnRole(role);
+  oracle.OnRoleChanged(role);
   Log(1, 7, 7);
   EndOfEvent(&oracle, EventKind::kDelivery);
   Die(&oracle, true, false);
@@ -204,9 +204,9 @@ TEST_F(PromiseOracleTest, SnapshotBeforeCrashMayReplaceAckedEntries) {
     Promise(&oracle, 2, 9);
     EndOfEvent(&oracle);
     TakeTerm(&oracle, c.leader);
-    oracle.OnInstalling({.node = kN1,
-                         .incarnation = Incarnation(1),
-                         .position = {Term(1), LogIndex(12)}});
+    oracle.OnSnapshotInstalling({.node = kN1,
+                                 .incarnation = Incarnation(1),
+                                 .position = {Term(1), LogIndex(12)}});
     EndOfEvent(&oracle);
     Die(&oracle, /*power=*/true, /*wiped=*/false);
     Log(1, c.came_back, c.came_back);
@@ -222,16 +222,18 @@ TEST_F(PromiseOracleTest, SnapshotDoesNotExcuseLaterEntryLoss) {
     PromiseOracle oracle = Make(/*synced=*/true);
     TakeTerm(&oracle, 3);
     const LogPosition snapshot{Term(1), LogIndex(12)};
-    oracle.OnInstalling(
+    oracle.OnSnapshotInstalling(
         {.node = kN1, .incarnation = Incarnation(1), .position = snapshot});
     if (installed) {
-      oracle.OnInstalled(
+      oracle.OnSnapshotInstalled(
           {.node = kN1, .incarnation = Incarnation(1), .position = snapshot});
     }
     const std::vector<replication::LogEntry> entries{
         {.term = Term(1), .index = LogIndex(13), .payload = {}}};
-    oracle.OnAppended(
-        {.node = kN1, .incarnation = {}, .before = {}, .entries = &entries});
+    oracle.OnAppended({.node = kN1,
+                       .incarnation = {},
+                       .previous_term = {},
+                       .entries = &entries});
     Log(1, 13, 13);
     Promise(&oracle, 1, 13);
     EndOfEvent(&oracle);
@@ -255,7 +257,7 @@ TEST_F(PromiseOracleTest, InstalledSnapshotSupersedesEarlierAcks) {
   view_.replication = &status;
   Log(1, 12, 12);
   view_.log_base = view_.log_last;
-  oracle.OnInstalled(
+  oracle.OnSnapshotInstalled(
       {.node = kN1, .incarnation = Incarnation(1), .position = view_.log_last});
   EndOfEvent(&oracle);
   Die(&oracle, /*power=*/true, /*wiped=*/false);
@@ -292,7 +294,7 @@ TEST_F(PromiseOracleTest, NewLeaderMayOverwriteUnsyncedEntries) {
     replica::RoleChanged role;
     role.node = kN1;
     role.term = newer.term;
-    oracle.OnRole(role);
+    oracle.OnRoleChanged(role);
     Log(term, 12, 5);
     EndOfEvent(&oracle, EventKind::kDelivery);
     Die(&oracle, false, false);
@@ -473,7 +475,7 @@ TEST_F(PromiseOracleTest, ExcusesUndetectableLossOfTheLogTail) {
     const std::size_t before = found();
     PromiseOracle oracle = Make(true);
     Log(1, 9, 9);
-    view_.log_proven = {Term(1), LogIndex(c.proven)};
+    view_.log_loss_detectable_upto = {Term(1), LogIndex(c.proven)};
     Promise(&oracle, 1, 9);
     EndOfEvent(&oracle);
     for (int i = 0; i < c.sectors; ++i) oracle.OnDiskCorrupted(kN1);
@@ -491,12 +493,12 @@ TEST_F(PromiseOracleTest, RunsTrialRecoveryForAcksAfterDiskErrors) {
     Promise(&oracle, 1, i);
     EndOfEvent(&oracle);
   }
-  EXPECT_EQ(oracle.shadows_checked(), 1u);
+  EXPECT_EQ(oracle.shadow_recoveries(), 1u);
   oracle.OnDiskError(kN1, /*read=*/false);
   missing_ = "log entry 3 is missing (the log ends at entry 2)";
   Promise(&oracle, 1, 3);
   EndOfEvent(&oracle);
-  EXPECT_EQ(oracle.shadows_checked(), 2u);
+  EXPECT_EQ(oracle.shadow_recoveries(), 2u);
   EXPECT_EQ(found(), 1u);
 }
 
@@ -519,8 +521,10 @@ TEST_F(PromiseOracleTest, RunsTrialRecoveryAfterLogTruncation) {
   const auto append = [&](std::uint64_t term, std::uint64_t index) {
     const std::vector<replication::LogEntry> entries{
         {.term = Term(term), .index = LogIndex(index), .payload = {}}};
-    oracle.OnAppended(
-        {.node = kN1, .incarnation = {}, .before = {}, .entries = &entries});
+    oracle.OnAppended({.node = kN1,
+                       .incarnation = {},
+                       .previous_term = {},
+                       .entries = &entries});
   };
   const auto heartbeat = [&](std::uint64_t meta) {
     Promise(&oracle, 0, 0, meta);
@@ -558,8 +562,10 @@ TEST_F(PromiseOracleTest, TrialRecoveryAllowsOnlyReportedCorruption) {
     oracle.OnServing(view_);
     const std::vector<replication::LogEntry> entries{
         {.term = Term(2), .index = LogIndex(replaced_from), .payload = {}}};
-    oracle.OnAppended(
-        {.node = kN1, .incarnation = {}, .before = {}, .entries = &entries});
+    oracle.OnAppended({.node = kN1,
+                       .incarnation = {},
+                       .previous_term = {},
+                       .entries = &entries});
     Promise(&oracle, 1, 1);
     EndOfEvent(&oracle);
     view_.corrupt_entries = nullptr;

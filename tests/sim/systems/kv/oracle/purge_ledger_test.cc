@@ -93,7 +93,8 @@ TEST_F(PurgeLedgerTest, CountsPurgeAppliedJustBeforeACrash) {
 TEST_F(PurgeLedgerTest, SnapshotIncludesEarlierPurges) {
   Purge(kN1, At(1, 1), 10);
   EXPECT_TRUE(ledger_.PurgedOn(kFirstGroup, kN2).empty());
-  ledger_.ObserverOf(kFirstGroup)->OnInstalled({kN2, Incarnation(1), At(1, 1)});
+  ledger_.ObserverOf(kFirstGroup)
+      ->OnSnapshotInstalled({kN2, Incarnation(1), At(1, 1)});
   Apply(kN2, At(2, 2));
   EXPECT_EQ(Purged(At(2, 2)), 10u);
 }

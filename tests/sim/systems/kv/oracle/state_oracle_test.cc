@@ -26,7 +26,7 @@ class StateOracleTest : public testing::Test {
   }
   std::vector<std::string> Rules() const {
     std::vector<std::string> rules;
-    for (const Finding& f : log_.findings()) rules.push_back(f.rule);
+    for (const OracleViolation& f : log_.findings()) rules.push_back(f.rule);
     return rules;
   }
   using V = std::vector<std::string>;
@@ -43,7 +43,7 @@ TEST_F(StateOracleTest, AcceptsIdenticalLogsAndStates) {
     Apply(node, 1, 2, 20, 200);
   }
   EXPECT_EQ(Rules(), V{});
-  EXPECT_EQ(oracle_->checked(), 4u);
+  EXPECT_EQ(oracle_->check_count(), 4u);
 }
 
 TEST_F(StateOracleTest, FlagsDifferentEntriesAppliedAtOneIndex) {
@@ -72,7 +72,7 @@ TEST_F(StateOracleTest, AsynchronousDesignsMayReplaceAnEntryInALaterTerm) {
 TEST_F(StateOracleTest, CorruptionExcusesRollbackOnlyOfASoleReplica) {
   for (const bool only : {true, false}) {
     OracleGuarantees promises;
-    promises.only_copy = only;
+    promises.is_single_replica = only;
     HoldTo(promises);
     Apply(kN1, 1, 1, 10, 100);
     oracle_->OnDiskCorrupted(kN1);
@@ -85,7 +85,7 @@ TEST_F(StateOracleTest, CorruptionExcusesRollbackOnlyOfASoleReplica) {
 TEST_F(StateOracleTest, WipedSoleReplicaMayStartANewLog) {
   for (const bool only : {true, false}) {
     OracleGuarantees promises;
-    promises.only_copy = only;
+    promises.is_single_replica = only;
     HoldTo(promises);
     Apply(kN1, 1, 1, 10, 100);
     NodeCrashEvent death;
@@ -106,27 +106,27 @@ TEST_F(StateOracleTest, FlagsDivergentStateFromIdenticalLogs) {
 
 TEST_F(StateOracleTest, FlagsSnapshotThatDiffersFromAppliedState) {
   Apply(kN1, 1, 1, 10, 100);
-  replica::SnapshotInstalledAt installed;
+  replica::SnapshotInstallFinished installed;
   installed.node = kN2;
   installed.position = {Term(1), LogIndex(1)};
   installed.state_digest = 100;
-  oracle_->OnInstalled(installed);
+  oracle_->OnSnapshotInstalled(installed);
   EXPECT_EQ(Rules(), V{});
   installed.state_digest = 5;
-  oracle_->OnInstalled(installed);
+  oracle_->OnSnapshotInstalled(installed);
   EXPECT_EQ(Rules(), V{"state"});
 }
 
 TEST_F(StateOracleTest, FlagsSnapshotThatRollsBackAppliedState) {
-  replica::SnapshotInstalledAt older;
+  replica::SnapshotInstallFinished older;
   older.node = kN1;
   older.position = {Term(1), LogIndex(1)};
   older.state_digest = 100;
   for (const bool advances : {false, true}) {
-    HoldTo({.state_advances = advances});
+    HoldTo({.state_is_monotonic = advances});
     Apply(kN1, 1, 1, 10, 100);
     Apply(kN1, 1, 2, 20, 200);
-    oracle_->OnInstalled(older);
+    oracle_->OnSnapshotInstalled(older);
     EXPECT_EQ(Rules(), advances ? V{"state"} : V{});
     // After the snapshot the replica continues normally.
     Apply(kN1, 1, 2, 20, 200);

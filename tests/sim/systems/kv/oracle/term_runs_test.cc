@@ -14,9 +14,9 @@ TEST(RunLengthLogTerms, EmptyLogHasNoCommonPrefix) {
   TermRuns one;
   TermRuns two;
   EXPECT_EQ(one.last(), LogPosition());
-  EXPECT_EQ(one.Common(two), LogPosition());
+  EXPECT_EQ(one.LastCommonPosition(two), LogPosition());
   two.Append(At(1, 1));
-  EXPECT_EQ(one.Common(two), LogPosition());
+  EXPECT_EQ(one.LastCommonPosition(two), LogPosition());
 }
 
 TEST(RunLengthLogTerms, DuplicateAppendDoesNotTruncate) {
@@ -31,20 +31,20 @@ TEST(RunLengthLogTerms, DuplicateAppendDoesNotTruncate) {
 
 TEST(RunLengthLogTerms, CompactedLogMatchesOnlyFromItsSnapshotIndex) {
   TermRuns one;
-  one.Restart(At(2, 5));
+  one.ResetTo(At(2, 5));
   one.Append(At(2, 6));
   TermRuns two;
   for (std::uint64_t i = 1; i <= 4; ++i) two.Append(At(1, i));
-  EXPECT_EQ(one.Common(two), LogPosition());
+  EXPECT_EQ(one.LastCommonPosition(two), LogPosition());
   two.Append(At(2, 5));
-  EXPECT_EQ(one.Common(two), At(2, 5));
+  EXPECT_EQ(one.LastCommonPosition(two), At(2, 5));
 }
 
 // Compares the result with logs that store the term of every entry. The logs
 // match as those of Raft: terms never decrease, and entries of equal index and
 // term have equal entries before them.
 TEST(RunLengthLogTerms, CommonPrefixMatchesNaiveComparison) {
-  RandomStream random(1, Purpose("test.term_runs"));
+  RandomStream random(1, PurposeId("test.term_runs"));
   for (int round = 0; round < 2000; ++round) {
     std::vector<std::vector<std::uint64_t>> logs(1);
     std::uint64_t term = 1;
@@ -75,7 +75,7 @@ TEST(RunLengthLogTerms, CommonPrefixMatchesNaiveComparison) {
     }
     const LogPosition expected =
         common == 0 ? LogPosition() : At(a[common - 1], common);
-    EXPECT_EQ(runs(a).Common(runs(b)), expected);
+    EXPECT_EQ(runs(a).LastCommonPosition(runs(b)), expected);
   }
 }
 

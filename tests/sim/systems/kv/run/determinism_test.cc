@@ -46,7 +46,7 @@ TEST(Determinism, OraclesTracingAndObserversDoNotChangeTheDigest) {
   Counter counter;
   std::uint64_t lines = 0;
   RunOptions watched;
-  watched.oracles = false;
+  watched.enables_oracles = false;
   watched.observers = {&counter};
   watched.trace_sink = [&lines](const TraceLine&) { ++lines; };
   const RunResult seen = MustRun(Stormy(), watched);

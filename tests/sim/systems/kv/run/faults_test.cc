@@ -51,10 +51,11 @@ class ClusterFault : public testing::TestWithParam<FaultKind> {};
 
 TEST_P(ClusterFault, TakesEffectAndClusterSurvives) {
   const RunResult result = MustRun(With(Sample(GetParam())));
-  for (const Finding& f : result.findings) {
+  for (const OracleViolation& f : result.findings) {
     ADD_FAILURE() << NodeName(f.node) << " " << f.rule << ": " << f.text;
   }
-  for (const std::string& defect : result.defects) ADD_FAILURE() << defect;
+  for (const std::string& defect : result.calls_from_down_nodes)
+    ADD_FAILURE() << defect;
   const LedgerEntry& entry = result.ledger.entries()[0];
   EXPECT_EQ(entry.verdict(), FaultVerdict::kEffective);
   EXPECT_NE(entry.effect.text, "");
@@ -66,9 +67,10 @@ TEST_P(ClusterFault, TakesEffectAndClusterSurvives) {
 
 TEST_P(ClusterFault, DisabledFaultIsReportedAsHavingNoEffect) {
   RunOptions options;
-  options.inert = GetParam();
+  options.disabled_fault_kind = GetParam();
   const RunResult result = MustRun(With(Sample(GetParam())), options);
-  EXPECT_EQ(result.ledger.WithoutEffect(), std::vector<FaultKind>{GetParam()});
+  EXPECT_EQ(result.ledger.KindsWithoutEffect(),
+            std::vector<FaultKind>{GetParam()});
 }
 
 std::string KindName(const testing::TestParamInfo<FaultKind>& info) {
@@ -190,7 +192,7 @@ RunResult RunHealthy(std::vector<FaultSpec> timeline) {
 
 TEST(ClusterFaults, DiskSwapIsSkippedIfEitherNodeHasNoData) {
   const auto masked = [](const FaultSpec& fault) {
-    return RunHealthy({fault}).ledger.entries()[0].effect.masked;
+    return RunHealthy({fault}).ledger.entries()[0].effect.mask_reason;
   };
   EXPECT_EQ(masked(OnN2("f", FaultKind::kForeignDisk, 0)),
             "n2 would find no data for its groups on that disk");
@@ -219,7 +221,7 @@ TEST(ClusterFaults, DiskFaultsAreSkippedWhileADiskIsSwapped) {
     const RunResult result =
         RunHealthy({Sample(FaultKind::kForeignDisk),
                     OnN2("g", kind, kFaultAt + kFaultFor / 2)});
-    EXPECT_EQ(result.ledger.Find("g")->effect.masked,
+    EXPECT_EQ(result.ledger.Find("g")->effect.mask_reason,
               "n2 had the disk of another node");
   }
 }
@@ -285,7 +287,8 @@ TEST(ClusterFaults, FollowerFaultIsSkippedInALeaderlessCluster) {
   const RunResult result = MustRun(
       With(At("f", FaultKind::kCrash, kFaultAt, {Target::Of(Role::kFollowers)}),
            ReplicationModel::kQuorum));
-  EXPECT_EQ(result.ledger.entries()[0].effect.masked, "no node has that role");
+  EXPECT_EQ(result.ledger.entries()[0].effect.mask_reason,
+            "no node has that role");
 }
 
 TEST(ClusterFaults, RestartedFollowerFiresRoleTriggerAgain) {
@@ -419,7 +422,7 @@ TEST(ClusterFaults, PowerLossCanSelectACrashStateByIndex) {
     const RunResult result = MustRun(With(fault));
     ExpectHealthy(result);
     const LedgerEntry& entry = result.ledger.entries()[0];
-    EXPECT_EQ(entry.occurred, 40u);
+    EXPECT_EQ(entry.trigger_count, 40u);
     EXPECT_GT(entry.effect.crash_states, 1u);
     lost.push_back(entry.effect.lost_on_disk);
   }
@@ -457,7 +460,7 @@ TEST(ClusterFaults, OverwrittenLostWriteCountsAsNoEffect) {
   ExpectHealthy(result);
   const LedgerEntry& entry = result.ledger.entries()[0];
   EXPECT_EQ(entry.verdict(), FaultVerdict::kMasked);
-  EXPECT_EQ(entry.effect.masked, "1 write lost, but later overwritten");
+  EXPECT_EQ(entry.effect.mask_reason, "1 write lost, but later overwritten");
 }
 
 // Changes of names fail, or the file system turns read-only. The node then
@@ -558,10 +561,10 @@ TEST(ClusterFaults, BadSectorsNeverCauseWrongResults) {
         SCOPED_TRACE(testing::Message()
                      << engine << " " << NameOf(files) << ", seed " << seed);
         const RunResult result = BreakSectorsOf(engine, files, seed);
-        for (const Finding& f : result.findings) {
+        for (const OracleViolation& f : result.findings) {
           ADD_FAILURE() << NodeName(f.node) << " " << f.rule << ": " << f.text;
         }
-        for (const std::string& defect : result.defects) {
+        for (const std::string& defect : result.calls_from_down_nodes) {
           ADD_FAILURE() << defect;
         }
         EXPECT_EQ(result.ledger.entries()[1].verdict(),
@@ -643,7 +646,7 @@ TEST(ClusterFaults, AckBeforeSyncIsDetectedWithoutAnyFault) {
   Scenario scenario = Small();
   const RunResult healthy = MustRun(scenario);
   ExpectHealthy(healthy);
-  EXPECT_GT(Kv(healthy).shadows_checked, 5u);
+  EXPECT_GT(Kv(healthy).shadow_recoveries, 5u);
   scenario.mutants = {Mutant::kWalAckBeforeSync};
   const RunResult result = MustRun(scenario);
   ASSERT_FALSE(result.findings.empty());
@@ -670,7 +673,7 @@ TEST(ClusterFaults, AckBeforeSyncIsDetectedAfterPowerLoss) {
     RunOptions options;
     options.seed = seed;
     const RunResult result = MustRun(scenario, options);
-    for (const Finding& f : result.findings) {
+    for (const OracleViolation& f : result.findings) {
       texts += f.text + "\n";
       caught |= f.rule == "promise" &&
                 f.text.find("but restarted") != std::string::npos;
@@ -683,7 +686,7 @@ FaultSpec Change(const char* id, MembershipAction action, std::uint32_t node,
                  Nanos at) {
   FaultSpec change =
       At(id, FaultKind::kMembership, at, {Target::Node(NodeId(node))});
-  change.membership = action;
+  change.membership_action = action;
   return change;
 }
 
@@ -709,7 +712,8 @@ TEST(ClusterFaults, MembershipChangeAffectsOnlyTheNamedNodes) {
     const bool refused = entry.fault.id == "again";
     EXPECT_EQ(entry.verdict(),
               refused ? FaultVerdict::kMasked : FaultVerdict::kEffective)
-        << entry.fault.id << ": " << entry.effect.text << entry.effect.masked;
+        << entry.fault.id << ": " << entry.effect.text
+        << entry.effect.mask_reason;
     if (entry.fault.id == "add") {
       EXPECT_NE(entry.effect.text.find("voters n1 n2 n3 n5, learners n4"),
                 std::string::npos)

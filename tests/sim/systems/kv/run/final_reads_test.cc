@@ -35,7 +35,7 @@ TEST(FinalReadsTest, KeyOwnershipIsCapturedWhenReplicasAreRead) {
   look.StartDumps();
   ASSERT_TRUE(run_until([&] { return look.dumps_done(); }));
   core.SetPermanentlyFailed({NodeId(3)});
-  look.Write(0, 0, std::nullopt, kNoNode);
+  look.RecordFinalState(0, 0, std::nullopt, kNoNode);
 
   const reports::FinalState& state = history.final_state();
   ASSERT_FALSE(state.owners.empty());

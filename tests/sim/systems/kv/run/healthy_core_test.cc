@@ -14,7 +14,7 @@ Scenario WithSmallCore(ReplicationModel model, std::uint32_t nodes) {
   Scenario scenario = Small();
   Kv(scenario).replication.model = model;
   scenario.cluster.nodes = nodes;
-  scenario.run.core = CoreRule::kSmallest;
+  scenario.run.core = HealedCore::kSmallest;
   return scenario;
 }
 
@@ -48,8 +48,8 @@ TEST(PermanentFailures, RaftMajorityServesDespiteAnyMinorityFailure) {
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
-    EXPECT_EQ(result.lost.size(), 2u) << seed;
-    lost.insert(result.lost);
+    EXPECT_EQ(result.lost_nodes.size(), 2u) << seed;
+    lost.insert(result.lost_nodes);
     fates.merge(FatesOf(result));
   }
   EXPECT_EQ(fates, (std::set<std::string>{"crash", "cut off", "deaf", "mute",
@@ -64,7 +64,7 @@ TEST(PermanentFailures, SurvivingLeaderlessReplicasConvergeAndServe) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
-    EXPECT_EQ(result.lost.size(), 1u) << seed;
+    EXPECT_EQ(result.lost_nodes.size(), 1u) << seed;
   }
 }
 
@@ -74,7 +74,7 @@ TEST(PermanentFailures, LastInSyncReplicaServesAlone) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
-    EXPECT_EQ(result.lost.size(), 2u) << seed;
+    EXPECT_EQ(result.lost_nodes.size(), 2u) << seed;
   }
 }
 
@@ -84,17 +84,18 @@ TEST(PermanentFailures, MinorityOfConfigServiceMayAlsoFail) {
   Kv(scenario).replication.primary_backup.degrade = DegradeRule::kShrink;
   const RunResult result = RunSeed(scenario, 3);
   ExpectHealthy(result);
-  EXPECT_EQ(std::count_if(result.lost.begin(), result.lost.end(), IsConfigNode),
+  EXPECT_EQ(std::count_if(result.lost_nodes.begin(), result.lost_nodes.end(),
+                          IsConfigNode),
             1);
 }
 
 TEST(PermanentFailures, AreNotInjectedIfTheDesignNeedsAllNodes) {
   Scenario blocks = WithSmallCore(ReplicationModel::kPrimaryBackup, 3);
   Kv(blocks).replication.primary_backup.degrade = DegradeRule::kBlock;
-  EXPECT_TRUE(RunSeed(blocks, 1).lost.empty());
+  EXPECT_TRUE(RunSeed(blocks, 1).lost_nodes.empty());
   Scenario all = WithSmallCore(ReplicationModel::kRaft, 3);
   all.workload.levels.write.kind = WriteLevelSpec::Kind::kAll;
-  EXPECT_TRUE(RunSeed(all, 1).lost.empty());
+  EXPECT_TRUE(RunSeed(all, 1).lost_nodes.empty());
 }
 
 // A node that is down when the load ends stays down.
@@ -111,7 +112,7 @@ TEST(PermanentFailures, OnlyTheNodeRestoredFromBackupMayStayDown) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
-    EXPECT_EQ(result.lost, std::vector<NodeId>{NodeId{5}}) << seed;
+    EXPECT_EQ(result.lost_nodes, std::vector<NodeId>{NodeId{5}}) << seed;
   }
 }
 
@@ -123,7 +124,7 @@ TEST(PermanentFailures, FaultsOnAbandonedNodesAreNeverHealed) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
     ExpectHealthy(result);
-    const bool lost = result.lost == std::vector<NodeId>{NodeId(2)};
+    const bool lost = result.lost_nodes == std::vector<NodeId>{NodeId(2)};
     EXPECT_EQ(result.ledger.Find("early")->ended_at < 0, lost);
     kept |= lost;
   }
@@ -142,9 +143,9 @@ TEST(PermanentFailures, UnavailableSurvivingMajorityIsReported) {
   bool found = false;
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     const RunResult result = RunSeed(scenario, seed);
-    if (result.lost != std::vector<NodeId>{NodeId(3)}) continue;
+    if (result.lost_nodes != std::vector<NodeId>{NodeId(3)}) continue;
     if (FatesOf(result).empty()) continue;  // n3 got no other fault
-    EXPECT_EQ(result.end, RunEnd::kStuck) << seed;
+    EXPECT_EQ(result.end_reason, RunEnd::kStuck) << seed;
     EXPECT_EQ(WaiverText(result), "") << seed;
     found = true;
   }

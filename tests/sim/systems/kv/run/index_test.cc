@@ -15,7 +15,7 @@ Scenario Indexing() {
   scenario.run.length = 6 * kSecond;
   scenario.workload.keys.count = 1500;
   scenario.workload.clients = 1;
-  scenario.workload.pace.think = {100 * kMillisecond, 100 * kMillisecond};
+  scenario.workload.pace.think_time = {100 * kMillisecond, 100 * kMillisecond};
   scenario.workload.records = true;
   scenario.workload.preload = true;
   scenario.workload.index_at = 300 * kMillisecond;
@@ -24,11 +24,12 @@ Scenario Indexing() {
 
 std::string IndexUsed(const Scenario& scenario) {
   RunOptions options;
-  options.own.As<KvOptions>().query =
+  options.system_options.As<KvOptions>().query =
       *query::Parse("scan k* where color = 'red' limit 5");
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(Kv(result).answer.has_value() && Kv(result).answer->ok());
-  return (*Kv(result).answer)->groups.at(0).index;
+  EXPECT_TRUE(Kv(result).query_result.has_value() &&
+              Kv(result).query_result->ok());
+  return (*Kv(result).query_result)->groups.at(0).index_name;
 }
 
 TEST(Index, BuildCompletesAfterItsClientDisconnects) {

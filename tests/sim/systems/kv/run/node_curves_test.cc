@@ -34,7 +34,7 @@ std::uint64_t Greatest(const NodeCurves& curves, NodeId node,
   const std::vector<std::uint64_t>& all =
       curves.nodes[node.value() - 1].*values;
   const auto at = [&](Nanos time) {
-    const auto bucket = static_cast<std::size_t>(time / curves.bucket);
+    const auto bucket = static_cast<std::size_t>(time / curves.bucket_width);
     return all.begin() +
            static_cast<std::ptrdiff_t>(std::min(bucket, all.size() - 1));
   };
@@ -65,8 +65,8 @@ RunResult WithKeptLog(ReplicationModel model, std::uint64_t keep_log) {
 std::uint64_t LongestLog(const RunResult& result) {
   std::uint64_t longest = 0;
   for (const NodeCurve& curve : result.curves.nodes) {
-    longest = std::max(longest,
-                       *std::max_element(curve.log.begin(), curve.log.end()));
+    longest = std::max(longest, *std::max_element(curve.log_bytes.begin(),
+                                                  curve.log_bytes.end()));
   }
   return longest;
 }
@@ -77,7 +77,7 @@ std::uint64_t SnapshotBytes(const RunResult& result) {
     for (const NodeWork& one : curve.work) work += one;
   }
   EXPECT_GT(work.flushes, 0u);
-  return work.received;
+  return work.snapshot_bytes_received;
 }
 
 class KeptLog : public testing::TestWithParam<ReplicationModel> {};
@@ -144,8 +144,8 @@ TEST(NodeMetrics, LongRunsWidenTimeBucketsToBoundTheirCount) {
   const std::size_t buckets = curves.nodes[0].lag.size();
   EXPECT_LE(buckets, CurveRecorder::kMaxBuckets);
   EXPECT_GT(buckets, CurveRecorder::kMaxBuckets / 3);
-  EXPECT_GE(static_cast<Nanos>(buckets) * curves.bucket,
-            result.ended - result.load_began);
+  EXPECT_GE(static_cast<Nanos>(buckets) * curves.bucket_width,
+            result.ended_at - result.load_began);
   EXPECT_EQ(curves.nodes[0].disk_queue.size(), buckets);
 }
 

@@ -21,7 +21,7 @@ TEST(RecoverabilityTest, OutageIsExcusedIfAMajorityIsWiped) {
       At("second", FaultKind::kWipe, 500 * kMillisecond,
          {Target::Node(NodeId(2))}, 100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
-  EXPECT_EQ(result.end, RunEnd::kStuck);
+  EXPECT_EQ(result.end_reason, RunEnd::kStuck);
   EXPECT_NE(WaiverText(result).find("lost stored data"), std::string::npos)
       << WaiverText(result);
   EXPECT_FALSE(result.history.final_state().at_rest);
@@ -50,7 +50,7 @@ TEST(RecoverabilityTest, OutageIsExcusedIfFailoverIsManual) {
                                  {Target::Node(NodeId(1))},
                                  100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
-  EXPECT_EQ(result.end, RunEnd::kStuck);
+  EXPECT_EQ(result.end_reason, RunEnd::kStuck);
   EXPECT_NE(WaiverText(result).find("there is no primary"), std::string::npos)
       << WaiverText(result);
 }
@@ -74,7 +74,7 @@ TEST(RecoverabilityTest, OutageIsExcusedIfSyncBackupIsHalted) {
     scenario.faults.timeline.push_back(std::move(rot));
   }
   const RunResult result = MustRun(scenario);
-  EXPECT_EQ(result.end, RunEnd::kStuck);
+  EXPECT_EQ(result.end_reason, RunEnd::kStuck);
   EXPECT_NE(WaiverText(result).find("degrade"), std::string::npos)
       << WaiverText(result);
 }
@@ -129,7 +129,7 @@ TEST(RecoverabilityTest, VoterWithCorruptLogCannotHelpElectALeader) {
   RunOptions options;
   options.seed = 1;
   const RunResult result = MustRun(scenario, options);
-  EXPECT_EQ(result.end, RunEnd::kStuck);
+  EXPECT_EQ(result.end_reason, RunEnd::kStuck);
   EXPECT_NE(WaiverText(result).find(
                 "n1, n2 lost stored data, so the voters (n1, n2, n3)"),
             std::string::npos)
@@ -147,14 +147,14 @@ TEST(RecoverabilityTest, ElectabilityUsesEachNodesOwnVoterSet) {
   const Target leader = Target::Of(Role::kLeader);
   FaultSpec voters =
       At("voters", FaultKind::kMembership, 600 * kMillisecond, {n1, leader});
-  voters.membership = MembershipAction::kSetVoters;
+  voters.membership_action = MembershipAction::kSetVoters;
   scenario.faults.timeline = {
       At("down", FaultKind::kCrash, 500 * kMillisecond, {n1}, 2 * kSecond),
       voters,
       At("wiped", FaultKind::kWipe, 800 * kMillisecond, {leader},
          100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
-  EXPECT_EQ(result.end, RunEnd::kStuck);
+  EXPECT_EQ(result.end_reason, RunEnd::kStuck);
   EXPECT_NE(WaiverText(result).find("voters (n1, n3) cannot"),
             std::string::npos)
       << WaiverText(result);

@@ -130,7 +130,8 @@ class RequiredServiceTest : public testing::TestWithParam<Subject> {
     return faults;
   }
 
-  std::map<Request, Service> Run(const std::vector<FaultSpec>& faults) const {
+  std::map<RequestKind, Service> Run(
+      const std::vector<FaultSpec>& faults) const {
     RunOptions options;
     options.seed = 1;
     Runner runner(&scenario_, &options, &faults);
@@ -141,10 +142,10 @@ class RequiredServiceTest : public testing::TestWithParam<Subject> {
     };
     EXPECT_TRUE(runner.RunProbe(ask).ok());
     CallsByStream calls =
-        runner.deployment().workload().Calls().Since(kJudged.from_ns);
-    std::map<Request, Service> all;
-    for (const Request request : {Request::kPut, Request::kGet}) {
-      const reports::Tally tally = calls[{0, request}].Completed(kJudged);
+        runner.deployment().workload().Calls().ByStreamSince(kJudged.from_ns);
+    std::map<RequestKind, Service> all;
+    for (const RequestKind request : {RequestKind::kPut, RequestKind::kGet}) {
+      const reports::Tally tally = calls[{0, request}].TallyCompleted(kJudged);
       all[request] = {!required.WaiverOf({0, request}),
                       tally.ok > 0 && 10 * tally.ok >= 9 * tally.all};
     }
@@ -164,9 +165,9 @@ class RequiredServiceTest : public testing::TestWithParam<Subject> {
 TEST_P(RequiredServiceTest, PredictedAvailabilityMatchesAfterCrashes) {
   for (unsigned set = 0; set < 1u << nodes_.size(); ++set) {
     const std::vector<FaultSpec> faults = Faults(set, FaultKind::kCrash);
-    std::map<Request, Service> service = Run(faults);
-    const Service writes = service[Request::kPut];
-    const Service reads = service[Request::kGet];
+    std::map<RequestKind, Service> service = Run(faults);
+    const Service writes = service[RequestKind::kPut];
+    const Service reads = service[RequestKind::kGet];
     EXPECT_EQ(writes.required, writes.served) << "writes " << Names(faults);
     // Reads may succeed for as long as the failing writes leave room for them.
     if (writes.served || reads.required) {
@@ -182,7 +183,8 @@ TEST_P(RequiredServiceTest, PredictedAvailabilityHoldsInPartitions) {
     const std::vector<FaultSpec> faults = Faults(set, FaultKind::kPartition);
     for (const auto& [request, service] : Run(faults)) {
       EXPECT_TRUE(service.served || !service.required)
-          << (request == Request::kGet ? "reads " : "writes ") << Names(faults);
+          << (request == RequestKind::kGet ? "reads " : "writes ")
+          << Names(faults);
     }
   }
 }

@@ -28,7 +28,7 @@ TEST(RespTest, PipelinedCommandsShareLogEntries) {
   for (const reports::Operation& op : result.history.ops()) {
     if (op.client > 4 || !op.WriteAcknowledged()) continue;
     ++writes;
-    places.insert(op.place.index);
+    places.insert(op.log_position.index);
   }
   EXPECT_GT(writes, 100u);
   EXPECT_LT(places.size(), writes);

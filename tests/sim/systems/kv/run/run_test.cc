@@ -64,7 +64,7 @@ TEST(RunTest, HistoryRecordsIdsTimesAndLogPositions) {
     EXPECT_LT(op.call_seq, op.return_seq);
     EXPECT_LE(op.call_ns, op.return_ns);
     if (op.WriteAcknowledged()) {
-      EXPECT_NE(op.place.index, 0u);
+      EXPECT_NE(op.log_position.index, 0u);
     }
   }
 }
@@ -139,7 +139,7 @@ TEST(RunTest, StopsAtTheEventLimit) {
   Scenario scenario = Small();
   scenario.run.limits.events = 1000;
   const RunResult result = MustRun(scenario);
-  EXPECT_EQ(result.end, RunEnd::kEventLimit);
+  EXPECT_EQ(result.end_reason, RunEnd::kEventLimit);
   EXPECT_EQ(result.events, 1000u);
 }
 
@@ -163,7 +163,7 @@ TEST(Run, FinalPhaseWritesEveryKey) {
   RunOptions options;
   options.trace_filter.components = {env::Component::kClient};
   options.trace_sink = [&done](const TraceLine& line) {
-    if (line.word != "op.done") return;
+    if (line.event_name != "op.done") return;
     done.emplace(line.detail.substr(0, line.detail.find(" attempts=")));
   };
   ExpectHealthy(MustRun(scenario, options));
@@ -183,9 +183,9 @@ TEST(Run, LeaderlessWriteOnNoReplicaIsReportedAsLost) {
   scenario.faults.timeline = {At("all", FaultKind::kPowerLoss, kSecond / 2,
                                  {Target::Of(Role::kAll)}, 50 * kMillisecond)};
   scenario.faults.timeline[0].keep = 0;
-  EXPECT_FALSE(Kv(MustRun(scenario)).lost_by_logs->empty());
+  EXPECT_FALSE(Kv(MustRun(scenario)).writes_lost_from_replicas->empty());
   Kv(scenario).wal.sync = SyncPolicy::kGroup;
-  EXPECT_TRUE(Kv(MustRun(scenario)).lost_by_logs->empty());
+  EXPECT_TRUE(Kv(MustRun(scenario)).writes_lost_from_replicas->empty());
 }
 
 }  // namespace

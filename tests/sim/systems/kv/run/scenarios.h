@@ -45,17 +45,18 @@ inline RunResult MustRun(const Scenario& scenario, RunOptions options = {}) {
 
 // Why a stuck cluster need not recover; empty if it must.
 inline std::string WaiverText(const RunResult& result) {
-  return result.stuck_waived ? result.stuck_waived->text() : "";
+  return result.stuck_waiver ? result.stuck_waiver->text() : "";
 }
 
 // Fails the test if the run has a failure that no run may have.
 inline void ExpectHealthy(const RunResult& result) {
-  EXPECT_EQ(result.end, RunEnd::kCompleted);
+  EXPECT_EQ(result.end_reason, RunEnd::kCompleted);
   EXPECT_TRUE(result.converged_after.has_value());
-  for (const Finding& f : result.findings) {
+  for (const OracleViolation& f : result.findings) {
     ADD_FAILURE() << NodeName(f.node) << " " << f.rule << ": " << f.text;
   }
-  for (const std::string& defect : result.defects) ADD_FAILURE() << defect;
+  for (const std::string& defect : result.calls_from_down_nodes)
+    ADD_FAILURE() << defect;
 }
 
 }  // namespace wringer::sim

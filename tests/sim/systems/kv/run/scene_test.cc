@@ -26,7 +26,7 @@ Recorded SceneJson(const Scenario& scenario, SceneRecorder::Options options = {
   RunOptions run;
   run.run_observers.push_back(&recorder);
   Recorded recorded{MustRun(scenario, std::move(run)), {}};
-  recorded.scene = recorder.Take(recorded.result.load_began);
+  recorded.scene = recorder.TakeScene(recorded.result.load_began);
   return recorded;
 }
 
@@ -50,7 +50,7 @@ std::map<std::int32_t, std::vector<std::uint64_t>> LogsOf(const Scene& scene) {
     if (event.kind == SceneEvent::kAppend) {
       log.resize(event.a - 1);
       log.push_back(event.b);
-    } else if (event.kind == SceneEvent::kEnd) {
+    } else if (event.kind == SceneEvent::kLogEnd) {
       log.resize(event.a);
     }
   }
@@ -83,7 +83,8 @@ TEST_P(RunAnimationTest, ResponsesCarryTheirOperationId) {
   }
   std::set<std::uint64_t> answered;
   for (const SceneMessage& message : recorded.scene.messages) {
-    if (message.kind == SceneMessage::kResponse) answered.insert(message.first);
+    if (message.kind == SceneMessage::kResponse)
+      answered.insert(message.subject_id);
   }
   for (const reports::Operation& op : recorded.result.history.ops()) {
     if (op.outcome != reports::Outcome::kOk) continue;
@@ -110,7 +111,8 @@ TEST_P(LogAnimationTest, EveryAcknowledgedWriteAppearsInEachNodesLog) {
     if (!op.WriteAcknowledged()) continue;
     for (const auto& [node, log] : logs) {
       EXPECT_EQ(std::count(log.begin(), log.end(), op.op_id), 1)
-          << op.op_id << " at " << recorded.scene.parties[std::size_t(node)];
+          << op.op_id << " at "
+          << recorded.scene.participants[std::size_t(node)];
     }
   }
   EXPECT_GT(Count(recorded.scene, SceneMessage::kEntries), 0u);
@@ -128,7 +130,7 @@ TEST_P(LogAnimationTest, PowerLossAppearsAsNodeDownAndUpEvents) {
       [](const SceneEvent& event) { return event.kind == SceneEvent::kDown; });
   ASSERT_NE(down, scene.events.end());
   EXPECT_EQ(down->a, 1u);
-  EXPECT_EQ(scene.parties[std::size_t(down->node)], "n2");
+  EXPECT_EQ(scene.participants[std::size_t(down->node)], "n2");
   EXPECT_EQ(down->at_ns, 300 * kMillisecond);
   EXPECT_TRUE(std::any_of(down, scene.events.end(), [&](const auto& event) {
     return event.kind == SceneEvent::kUp && event.node == down->node;
@@ -151,8 +153,8 @@ TEST(SceneRecorder, LateStartIncludesExistingLogEntries) {
   EXPECT_GE(late.scene.events.front().at_ns, whole.result.load_ended / 2);
   const auto logs = LogsOf(whole.scene);
   for (const auto& [node, log] : LogsOf(late.scene)) {
-    const std::string& name = late.scene.parties[std::size_t(node)];
-    const auto& all = whole.scene.parties;
+    const std::string& name = late.scene.participants[std::size_t(node)];
+    const auto& all = whole.scene.participants;
     const auto place = std::find(all.begin(), all.end(), name) - all.begin();
     const std::vector<std::uint64_t>& same =
         logs.at(static_cast<std::int32_t>(place));
@@ -167,19 +169,19 @@ TEST(SceneRecorder, MarksRecordingAsTruncatedAtMessageLimit) {
   const Scene scene =
       SceneJson(With(ReplicationModel::kRaft), {.max_messages = 10}).scene;
   EXPECT_EQ(scene.messages.size(), 10u);
-  EXPECT_TRUE(scene.cut);
+  EXPECT_TRUE(scene.messages_truncated);
 }
 
 TEST(SceneRecorder, RecordsDurableSizeOfEachFile) {
   Scenario scenario = With(ReplicationModel::kRaft);
   EXPECT_TRUE(SceneJson(scenario).scene.files.empty());
-  const Recorded recorded = SceneJson(scenario, {.files = true});
+  const Recorded recorded = SceneJson(scenario, {.records_files = true});
   EXPECT_EQ(recorded.result.digest, MustRun(scenario).digest);
   std::map<std::pair<std::int32_t, std::string>, reports::SceneFile> last;
   bool waited = false;
   for (const reports::SceneFile& file : recorded.scene.files) {
-    EXPECT_LE(file.on_disk, std::max<std::int64_t>(0, file.bytes));
-    waited |= file.on_disk < file.bytes;
+    EXPECT_LE(file.durable_bytes, std::max<std::int64_t>(0, file.bytes));
+    waited |= file.durable_bytes < file.bytes;
     last[{file.node, file.path}] = file;
   }
   EXPECT_TRUE(waited);

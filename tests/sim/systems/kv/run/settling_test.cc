@@ -8,21 +8,22 @@ namespace wringer::sim {
 namespace {
 
 TEST(ConvergenceWait, SnapshotTransferCountsAsProgress) {
-  const Backlog before{.executed = 100, .received = 5000, .returned = 20};
+  const Backlog before{
+      .executed_entries = 100, .snapshot_bytes = 5000, .completed_ops = 20};
   EXPECT_FALSE(MadeProgress(before, before));
   Backlog now = before;
-  now.received += 1000;
+  now.snapshot_bytes += 1000;
   EXPECT_TRUE(MadeProgress(before, now));
   EXPECT_TRUE(IsBusy(before, now));
 }
 
 // Every election adds an entry to the logs, so a few entries prove nothing.
 TEST(ConvergenceWait, LogCatchUpCountsAsProgress) {
-  const Backlog before{.executed = 100, .logged = 100};
+  const Backlog before{.executed_entries = 100, .logged_entries = 100};
   Backlog now = before;
-  now.logged += 10;
+  now.logged_entries += 10;
   EXPECT_FALSE(MadeProgress(before, now));
-  now.logged += 500;
+  now.logged_entries += 500;
   EXPECT_TRUE(MadeProgress(before, now));
   EXPECT_TRUE(IsBusy(before, now));
 }
@@ -30,9 +31,9 @@ TEST(ConvergenceWait, LogCatchUpCountsAsProgress) {
 // Repair alone does not prove that a leaderless cluster will ever agree, so it
 // gets a limited number of periods more.
 TEST(ConvergenceWait, ReplicaRepairCountsAsProgress) {
-  const Backlog before{.repaired = 7};
+  const Backlog before{.repaired_versions = 7};
   Backlog now = before;
-  ++now.repaired;
+  ++now.repaired_versions;
   EXPECT_TRUE(MadeProgress(before, now));
   EXPECT_FALSE(IsBusy(before, now));
 }
@@ -46,7 +47,7 @@ TEST(ConvergenceWait, BusyDiskCountsAsProgress) {
   now.disk_time += 4 * kSecond;
   EXPECT_TRUE(MadeProgress(before, now));
   EXPECT_FALSE(IsBusy(before, now));
-  ++now.repaired;
+  ++now.repaired_versions;
   EXPECT_TRUE(IsBusy(before, now));
 }
 
@@ -88,7 +89,7 @@ TEST(ConvergenceWait, LateWriteDoesNotInflateConvergenceTime) {
          100 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
-  EXPECT_GT(result.ended - result.load_began, 4 * kSecond);
+  EXPECT_GT(result.ended_at - result.load_began, 4 * kSecond);
   EXPECT_LT(*result.converged_after, kSecond);
 }
 

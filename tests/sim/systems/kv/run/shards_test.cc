@@ -183,7 +183,7 @@ TEST(Shards, KeysPlacedByHashMoveWithTheirSlots) {
   EXPECT_EQ(ledger[0].verdict(), FaultVerdict::kEffective);
   EXPECT_EQ(ledger[1].effect.text,
             absl::StrCat("requested a split at slot ", shard::SlotOf("k7")));
-  const ShardMap& map = *result.shards.back().map;
+  const ShardMap& map = *result.shard_map_history.back().map;
   EXPECT_EQ(map.GroupOf("k2"), 3u);
   EXPECT_EQ(map.GroupOf("k3"), 2u);
 }
@@ -200,7 +200,8 @@ TEST(Shards, BalancerSplitsAnOverloadedHashSlotRange) {
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   EXPECT_EQ(Places(result), 2u);
-  for (const ShardMap::Shard& shard : result.shards.back().map->Shards()) {
+  for (const ShardMap::Shard& shard :
+       result.shard_map_history.back().map->Shards()) {
     EXPECT_TRUE(shard.begin.empty() || shard.begin.starts_with("slot "));
   }
 }
@@ -209,7 +210,8 @@ TEST(Shards, BalancerSplitsAnOverloadedHashSlotRange) {
 // clients go through 100 neighbouring keys.
 std::size_t BusiestGroup(Scenario scenario) {
   Kv(scenario.cluster).groups = 4;
-  scenario.workload.keys = {.count = 1000, .pick = {KeyPick::Kind::kAscending}};
+  scenario.workload.keys = {.count = 1000,
+                            .pick = {KeyDistribution::Kind::kAscending}};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   std::map<GroupId, std::size_t> operations;
@@ -217,7 +219,7 @@ std::size_t BusiestGroup(Scenario scenario) {
   for (const reports::Operation& op : result.history.ops()) {
     const Slice key = result.history.key_name(op.key);
     if (op.op_id > 1000 || key.size() != 4 || key[1] != '2') continue;
-    ++operations[GroupId(result.shards.back().map->GroupOf(key))];
+    ++operations[GroupId(result.shard_map_history.back().map->GroupOf(key))];
     ++all;
   }
   EXPECT_EQ(all, 100u);
@@ -256,11 +258,12 @@ TEST(Shards, IndexIsAlsoCreatedInEmptyGroups) {
   scenario.workload.records = true;
   scenario.workload.index_at = 1;  // even before the client has started
   RunOptions options;
-  options.own.As<KvOptions>().query =
+  options.system_options.As<KvOptions>().query =
       *query::Parse("explain count k* where color = 'red'");
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(absl::StrContains(absl::StrJoin((*Kv(result).answer)->plan, "\n"),
-                                "by_color in group 3"));
+  EXPECT_TRUE(
+      absl::StrContains(absl::StrJoin((*Kv(result).query_result)->plan, "\n"),
+                        "by_color in group 3"));
 }
 
 query::QueryResult AnswerOf(Scenario scenario, const char* text) {
@@ -269,10 +272,12 @@ query::QueryResult AnswerOf(Scenario scenario, const char* text) {
   scenario.workload.keys.count = 100;
   scenario.workload.mix = {.get = 1, .put = 0};
   RunOptions options;
-  options.own.As<KvOptions>().query = *query::Parse(text);
+  options.system_options.As<KvOptions>().query = *query::Parse(text);
   const RunResult result = MustRun(scenario, options);
-  EXPECT_TRUE(Kv(result).answer.has_value() && Kv(result).answer->ok()) << text;
-  return **Kv(result).answer;
+  EXPECT_TRUE(Kv(result).query_result.has_value() &&
+              Kv(result).query_result->ok())
+      << text;
+  return **Kv(result).query_result;
 }
 
 TEST(Shards, QueryResultsMatchForRangeAndHashPlacement) {
@@ -284,22 +289,22 @@ TEST(Shards, QueryResultsMatchForRangeAndHashPlacement) {
     const query::QueryResult range = AnswerOf(Sharded(), text);
     const query::QueryResult hash = AnswerOf(Hashed(Sharded()), text);
     EXPECT_EQ(range.rows, hash.rows);
-    EXPECT_EQ(range.next, hash.next);
-    EXPECT_EQ(range.totals, hash.totals);
-    EXPECT_GT(range.rows.size() + range.totals.size(), 0u);
+    EXPECT_EQ(range.continue_after, hash.continue_after);
+    EXPECT_EQ(range.aggregates, hash.aggregates);
+    EXPECT_GT(range.rows.size() + range.aggregates.size(), 0u);
   }
 }
 
 TEST(Shards, EveryGroupSurvivesPermanentMinorityFailures) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     Scenario scenario = Moving();
-    scenario.run.core = CoreRule::kSmallest;
+    scenario.run.core = HealedCore::kSmallest;
     RunOptions options;
     options.seed = seed;
     const RunResult result = MustRun(scenario, options);
-    EXPECT_EQ(result.end, RunEnd::kCompleted) << result.stuck_on;
+    EXPECT_EQ(result.end_reason, RunEnd::kCompleted) << result.stuck_on;
     EXPECT_TRUE(result.findings.empty());
-    EXPECT_FALSE(result.lost.empty());
+    EXPECT_FALSE(result.lost_nodes.empty());
   }
 }
 
@@ -308,11 +313,11 @@ TEST(Shards, ANodeLeavesAllItsGroupsAndJoinsThemAgain) {
   Kv(scenario.cluster).copies = 4;
   FaultSpec leaves = At("leaves", FaultKind::kMembership, 200 * kMillisecond,
                         {Target::Node(NodeId{3})});
-  leaves.membership = MembershipAction::kRemove;
+  leaves.membership_action = MembershipAction::kRemove;
   FaultSpec joins = leaves;
   joins.id = "joins";
   joins.trigger.at = 800 * kMillisecond;
-  joins.membership = MembershipAction::kAdd;
+  joins.membership_action = MembershipAction::kAdd;
   scenario.faults.timeline.push_back(leaves);
   for (const bool returns : {false, true}) {
     if (returns) scenario.faults.timeline.push_back(joins);
@@ -330,7 +335,7 @@ TEST(Shards, VoterChangeAffectsOnlyTheNamedGroup) {
   FaultSpec voters = At("voters", FaultKind::kMembership, 300 * kMillisecond,
                         {Target::Node(NodeId{1}), Target::Node(NodeId{2}),
                          Target::Node(NodeId{4})});
-  voters.membership = MembershipAction::kSetVoters;
+  voters.membership_action = MembershipAction::kSetVoters;
   voters.group = 3;
   scenario.faults.timeline = {voters};
   const RunResult result = MustRun(scenario);
@@ -439,7 +444,7 @@ TEST(Shards, RemovedNodeRejoinsAGroupWithAFreshReplica) {
   FaultSpec others = At("others", FaultKind::kMembership, 500 * kMillisecond,
                         {Target::Node(NodeId{3}), Target::Node(NodeId{4}),
                          Target::Node(NodeId{5})});
-  others.membership = MembershipAction::kSetVoters;
+  others.membership_action = MembershipAction::kSetVoters;
   others.group = 2;
   FaultSpec back = others;
   back.id = "back";
@@ -466,7 +471,7 @@ TEST(Shards, HaltedReplicaDoesNotStopOtherGroupsOnItsNode) {
   rot.bits = {40, 40};
   FaultSpec lead =
       At("lead", FaultKind::kMembership, 1600 * kMillisecond, {n2});
-  lead.membership = MembershipAction::kTransferLeader;
+  lead.membership_action = MembershipAction::kTransferLeader;
   scenario.faults.timeline = {At("down", FaultKind::kCrash, 900 * kMillisecond,
                                  {n2}, 300 * kMillisecond),
                               rot, lead};

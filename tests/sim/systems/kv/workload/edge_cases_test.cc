@@ -57,7 +57,7 @@ TEST(EdgeCaseWorkload, LargeValuesAreRareAndReachTheLimit) {
   std::uint64_t sum = 0;
   std::size_t largest = 0;
   for (std::uint64_t id = 1; id <= kWrites; ++id) {
-    const std::size_t size = LargeSize(spec, 7, OpId(id)).value_or(0);
+    const std::size_t size = LargeValueSize(spec, 7, OpId(id)).value_or(0);
     sum += size;
     largest = std::max(largest, size);
   }
@@ -77,7 +77,7 @@ TEST(EdgeCaseWorkload, RecordedScriptReproducesKeysAndValues) {
     listed.script.push_back({.id = op.id.value(),
                              .kind = ScriptKind::kPut,
                              .key = op.key_number,
-                             .value = op.size});
+                             .value = op.value_size});
   }
   const OpSource again(listed, 7);
   for (std::uint64_t i = 0; i < kCount; ++i) {

@@ -11,13 +11,13 @@ namespace {
 KeysSpec Zipf(std::uint64_t count, std::uint32_t theta_millionths) {
   KeysSpec spec;
   spec.count = count;
-  spec.pick = {KeyPick::Kind::kZipf, theta_millionths};
+  spec.pick = {KeyDistribution::Kind::kZipf, theta_millionths};
   return spec;
 }
 
 std::vector<int> Histogram(const KeysSpec& spec, int draws) {
   const KeyPicker picker(spec);
-  const Random random(7, Purpose("test"));
+  const Random random(7, PurposeId("test"));
   std::vector<int> counts(spec.count);
   for (int i = 0; i < draws; ++i) {
     RandomDraw draw = random.At(std::uint64_t(i));
@@ -55,7 +55,7 @@ TEST(KeyPicker, UniformReachesEveryKeyEquallyOften) {
 TEST(KeyPicker, AscendingCyclesThroughKeysInOrder) {
   KeysSpec spec;
   spec.count = 10;
-  spec.pick.kind = KeyPick::Kind::kAscending;
+  spec.pick.kind = KeyDistribution::Kind::kAscending;
   EXPECT_EQ(Histogram(spec, 13),
             (std::vector<int>{2, 2, 2, 1, 1, 1, 1, 1, 1, 1}));
 }
@@ -64,7 +64,7 @@ TEST(KeyPicker, AscendingKeysSortByName) {
   for (const std::uint32_t count : {1u, 2u, 10u, 11u, 100u, 101u, 1234u}) {
     KeysSpec spec;
     spec.count = count;
-    spec.pick.kind = KeyPick::Kind::kAscending;
+    spec.pick.kind = KeyDistribution::Kind::kAscending;
     const KeyPicker picker(spec);
     std::string previous;
     for (std::uint64_t i = 0; i < count; ++i) {

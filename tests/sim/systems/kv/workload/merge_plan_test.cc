@@ -30,7 +30,7 @@ class MergePlanTest : public testing::Test {
     history_.op(index).found =
         IsSetKey(plan.key) && HasElement(plan, values_[plan.key]);
     history_.Complete(index, outcome, Next());
-    values_[plan.key] = ValueAfter(plan, values_[plan.key]);
+    values_[plan.key] = ApplyMergePlan(plan, values_[plan.key]);
   }
   // Inserts or removes one certain element, each time with a new id.
   void ChangeShared(bool removes,
@@ -69,8 +69,8 @@ TEST_F(MergePlanTest, GeneratesCounterAndSetUpdatesAndRemovals) {
 
 TEST_F(MergePlanTest, ReportsNoLossIfAllUpdatesWereApplied) {
   Make(200, reports::Outcome::kOk);
-  EXPECT_EQ(Losses().missing + Losses().doubled, 0u);
-  EXPECT_GT(Losses().answered, 150u);
+  EXPECT_EQ(Losses().missing + Losses().applied_twice, 0u);
+  EXPECT_GT(Losses().acknowledged, 150u);
 }
 
 TEST_F(MergePlanTest, CountsLostAndDuplicatedIncrements) {
@@ -79,10 +79,10 @@ TEST_F(MergePlanTest, CountsLostAndDuplicatedIncrements) {
   const std::uint64_t sum = std::stoull(counter);
   counter = std::to_string(sum - 3);
   EXPECT_EQ(Losses().missing, 3u);
-  EXPECT_EQ(Losses().doubled, 0u);
+  EXPECT_EQ(Losses().applied_twice, 0u);
   counter = std::to_string(sum + 2);
   EXPECT_EQ(Losses().missing, 0u);
-  EXPECT_EQ(Losses().doubled, 2u);
+  EXPECT_EQ(Losses().applied_twice, 2u);
 }
 
 TEST_F(MergePlanTest, CountsElementsMissingFromASet) {
@@ -121,9 +121,9 @@ TEST_F(MergePlanTest, RemoveWithUnknownOutcomeMayApplyAnyTime) {
 
 TEST_F(MergePlanTest, UpdateWithUnknownOutcomeMayBeMissing) {
   Make(200, reports::Outcome::kUnknown);
-  EXPECT_EQ(Losses().missing + Losses().doubled, 0u);
+  EXPECT_EQ(Losses().missing + Losses().applied_twice, 0u);
   values_.clear();
-  EXPECT_EQ(Losses().missing + Losses().doubled, 0u);
+  EXPECT_EQ(Losses().missing + Losses().applied_twice, 0u);
 }
 
 }  // namespace

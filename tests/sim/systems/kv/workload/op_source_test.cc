@@ -43,13 +43,13 @@ TEST(OperationSource, ScriptedOperationsRunInTimeOrder) {
                  Scripted(7, 2, 10, ScriptKind::kGet),
                  Scripted(8, 3, 10, ScriptKind::kDelete)};
   const OpSource source(spec, 7);
-  EXPECT_FALSE(source.Has(1, 0));
+  EXPECT_FALSE(source.HasOperation(1, 0));
   EXPECT_EQ(source.Make(2, 0).id, OpId(7));
   const PlannedOp put = source.Make(2, 1);
   EXPECT_EQ(put.key, "k3");
   EXPECT_EQ(put.value.size(), 20u);
   EXPECT_EQ(put.value.substr(0, 5), "v902:");
-  EXPECT_FALSE(source.Has(2, 2));
+  EXPECT_FALSE(source.HasOperation(2, 2));
   EXPECT_EQ(source.Make(3, 0).kind, wire::OpKind::kDelete);
 }
 
@@ -88,7 +88,7 @@ TEST(OperationSource, RecordedScriptReproducesGeneratedValues) {
                       .at = 0,
                       .kind = ScriptKind::kPut,
                       .key = put.key_number,
-                      .value = put.size}};
+                      .value = put.value_size}};
     listed.script_of = drawn.clients;
     EXPECT_EQ(OpSource(listed, 7).Make(5, 0).value, put.value);
     listed.script_of = 0;
@@ -149,7 +149,7 @@ TEST(OperationSource, CasExpectsTheLatestVersionSeenByAnyClient) {
 
 TEST(OperationSource, ClosedLoopThinkTimeStaysWithinItsRange) {
   WorkloadSpec spec = Mixed();
-  spec.pace.think = {1000, 2000};
+  spec.pace.think_time = {1000, 2000};
   const OpSource source(spec, 7);
   for (std::uint64_t n = 0; n < 1000; ++n) {
     EXPECT_GE(source.PauseBefore(1, n, 0), 1000);

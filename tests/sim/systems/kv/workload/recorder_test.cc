@@ -30,7 +30,7 @@ struct Bench {
     operation.write_level = {wire::WriteLevelKind::kCopies, 2};
     operation.kind = kind;
     operations[id] = operation;
-    recorder.Called(3, op, operation);
+    recorder.RecordCall(3, op, operation);
   }
   client::Completion Reply(std::uint64_t id) {
     client::Completion c;
@@ -60,14 +60,15 @@ TEST(HistoryRecorder, RecordsValueAndLogPositionOfARead) {
   client::Completion c = b.Reply(5);
   c.reply.tag = OpId(3);
   c.reply.value = "v3:";
-  b.recorder.Returned(c);
+  b.recorder.RecordReturn(c);
   const reports::Operation& op = b.history.op(0);
   EXPECT_EQ(op.outcome, reports::Outcome::kOk);
   EXPECT_EQ(op.observed_tag, 3u);
   EXPECT_EQ(op.observed_digest, Hash64("v3:"));
   EXPECT_EQ(op.read_delivered, reports::ReadLevel::kStrong);
-  EXPECT_EQ(op.place.index, 17u);
-  EXPECT_EQ(op.place.sub, reports::ReportedLogPosition::kAfterAll);
+  EXPECT_EQ(op.log_position.index, 17u);
+  EXPECT_EQ(op.log_position.index_in_entry,
+            reports::ReportedLogPosition::kEndOfEntry);
   EXPECT_EQ(op.attempts, 2);
   EXPECT_EQ(b.history.name(op.node), "n2");
   EXPECT_TRUE(b.listener.acked.empty());
@@ -76,13 +77,13 @@ TEST(HistoryRecorder, RecordsValueAndLogPositionOfARead) {
 TEST(HistoryRecorder, RecordsRequestedAndDeliveredWriteLevel) {
   Bench b;
   b.Call(5, wire::OpKind::kPut, "v5:");
-  b.recorder.Returned(b.Reply(5));
+  b.recorder.RecordReturn(b.Reply(5));
   const reports::Operation& op = b.history.op(0);
   EXPECT_EQ(op.write_requested, reports::WriteLevel::kCopies);
   EXPECT_EQ(op.copies_requested, 2);
   EXPECT_EQ(op.write_delivered, reports::WriteLevel::kLocal);
   EXPECT_EQ(op.written_digest, Hash64("v5:"));
-  EXPECT_EQ(op.place.sub, 0u);
+  EXPECT_EQ(op.log_position.index_in_entry, 0u);
   EXPECT_TRUE(op.WriteAcknowledged());
   EXPECT_EQ(b.listener.acked, std::vector<NodeId>{NodeId(2)});
 }
@@ -92,7 +93,7 @@ TEST(HistoryRecorder, SuccessfulCasObservesTheExpectedVersion) {
   b.Call(5, wire::OpKind::kCas, "v5:", 3);
   client::Completion c = b.Reply(5);
   c.reply.cas_applied = true;
-  b.recorder.Returned(c);
+  b.recorder.RecordReturn(c);
   const reports::Operation& op = b.history.op(0);
   EXPECT_TRUE(op.cas_succeeded);
   EXPECT_EQ(op.observed_tag, 3u);
@@ -105,11 +106,12 @@ TEST(HistoryRecorder, FailedCasObservesTheCurrentVersion) {
   client::Completion c = b.Reply(5);
   c.reply.tag = OpId(4);
   c.reply.value = "v4:";
-  b.recorder.Returned(c);
+  b.recorder.RecordReturn(c);
   const reports::Operation& op = b.history.op(0);
-  EXPECT_TRUE(op.Observes());
+  EXPECT_TRUE(op.ObservesVersion());
   EXPECT_EQ(op.observed_tag, 4u);
-  EXPECT_EQ(op.place.sub, reports::ReportedLogPosition::kAfterAll);
+  EXPECT_EQ(op.log_position.index_in_entry,
+            reports::ReportedLogPosition::kEndOfEntry);
   EXPECT_TRUE(b.listener.acked.empty());
 }
 
@@ -120,24 +122,24 @@ TEST(HistoryRecorder, DistinguishesUnknownOutcomeFromDefiniteFailure) {
   client::Completion unknown = b.Reply(5);
   unknown.op_outcome = client::OpOutcome::kUnknown;
   unknown.reason = wire::Outcome::kUnknown;
-  b.recorder.Returned(unknown);
+  b.recorder.RecordReturn(unknown);
   client::Completion failed = b.Reply(6);
   failed.op_outcome = client::OpOutcome::kFailed;
   failed.reason = wire::Outcome::kNotLeader;
-  b.recorder.Returned(failed);
+  b.recorder.RecordReturn(failed);
   EXPECT_EQ(b.history.op(0).outcome, reports::Outcome::kUnknown);
   EXPECT_EQ(b.history.op(0).return_seq, reports::kNeverSeq);
   EXPECT_EQ(b.history.op(1).outcome, reports::Outcome::kFail);
   EXPECT_EQ(b.history.name(b.history.op(1).error), "not leader");
-  EXPECT_EQ(b.recorder.open(), 0u);
+  EXPECT_EQ(b.recorder.open_call_count(), 0u);
 }
 
 TEST(HistoryRecorder, InvocationsAndResponsesAreTotallyOrdered) {
   Bench b;
   b.Call(1, wire::OpKind::kPut, "v1:");
   b.Call(2, wire::OpKind::kPut, "v2:");
-  b.recorder.Returned(b.Reply(2));
-  b.recorder.Returned(b.Reply(1));
+  b.recorder.RecordReturn(b.Reply(2));
+  b.recorder.RecordReturn(b.Reply(1));
   EXPECT_LT(b.history.op(0).call_seq, b.history.op(1).call_seq);
   EXPECT_LT(b.history.op(1).call_seq, b.history.op(1).return_seq);
   EXPECT_LT(b.history.op(1).return_seq, b.history.op(0).return_seq);
@@ -157,7 +159,7 @@ struct PurgingBench : Bench {
     c.operation.expected_tag = expected;
     c.reply.found = false;
     c.reply.tag = tag;
-    recorder.Returned(c);
+    recorder.RecordReturn(c);
     return history.ops().back();
   }
 };
@@ -201,13 +203,13 @@ TEST(KeyPositions, UsesLogPositionOfAnOperationsLatestRequest) {
     c.op_outcome = op_outcome;
     c.group = kFirstDataGroup;
     c.reply.position = {Term(1), LogIndex(cookie)};
-    places.Note(c, shard::Placement::kRange);
-    return places.Find(OpId(5), KeyPositions::Use::kRead, "a");
+    places.RecordCompletion(c, shard::Placement::kRange);
+    return places.Find(OpId(5), KeyPositions::Access::kRead, "a");
   };
-  EXPECT_EQ(read(2, client::OpOutcome::kOk).at.index, LogIndex(2));
-  EXPECT_EQ(read(1, client::OpOutcome::kOk).at.index, LogIndex(2));
+  EXPECT_EQ(read(2, client::OpOutcome::kOk).position.index, LogIndex(2));
+  EXPECT_EQ(read(1, client::OpOutcome::kOk).position.index, LogIndex(2));
   EXPECT_EQ(read(3, client::OpOutcome::kFailed).group, GroupId{});
-  EXPECT_EQ(places.Find(OpId(5), KeyPositions::Use::kWrite, "a").group,
+  EXPECT_EQ(places.Find(OpId(5), KeyPositions::Access::kWrite, "a").group,
             GroupId{});
 }
 

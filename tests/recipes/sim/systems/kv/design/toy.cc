@@ -12,9 +12,9 @@ constexpr DesignFacts kToyFacts = {
     .has_log = true,
     .has_leader = true,
     .leader_changes = false,
-    .votes = false,
+    .has_elections = false,
     .supports_sharding = false,
-    .compare_and_set = false,
+    .supports_cas = false,
     .deployable = false,
 };
 
@@ -38,7 +38,7 @@ class Toy final : public Design {
   InputError NeedsEveryNode(const Scenario& s) const override {
     return NeedsEveryNodeError(s);
   }
-  std::uint32_t CopiesOfAKey(const Scenario&) const override { return 1; }
+  std::uint32_t ReplicationFactor(const Scenario&) const override { return 1; }
   WriteLevels WriteLevelsOf(const Scenario&) const override {
     return {WriteLevelSpec::Kind::kDefault, WriteLevelSpec::Kind::kLocal};
   }
@@ -49,7 +49,7 @@ class Toy final : public Design {
   bool UsesFailureDetector(const Scenario&) const override { return false; }
 
   OracleGuarantees GuaranteesForOracles(const Scenario&) const override {
-    return {.only_copy = true};
+    return {.is_single_replica = true};
   }
   Expectations ExpectationsOf(const Scenario&) const override {
     return {&kToy};
@@ -60,12 +60,12 @@ class Toy final : public Design {
     return false;
   }
   bool WithstandsOneWayLinks(const Scenario&) const override { return false; }
-  std::optional<Waived> WhyNoRecovery(
+  std::optional<DetailedWaiver> WhyNoRecovery(
       const Scenario&, const ClusterState& state) const override {
     return CorruptNodesWaiver(state);
   }
 
-  void Fit(Scenario* s) const override {
+  void AdaptScenario(Scenario* s) const override {
     s->cluster.nodes = 1;
     s->cluster.config_service = ConfigServiceKind::kNone;
     Kv(*s).replication.detector.kind = DetectorKind::kNone;

@@ -33,7 +33,7 @@ class AmnesiaOracleTest : public testing::Test, public FakeProbe {
   void Acknowledges(LogPosition at) {
     replication::Promise promise;
     promise.log = at;
-    replica::PromisingMessageSent sent;
+    replica::PromiseSent sent;
     sent.node = kNode;
     sent.promise = &promise;
     oracle_.OnPromise(sent);
@@ -95,7 +95,7 @@ TEST_F(AmnesiaOracleTest, AllowsWipedNodeToVoteAfterCatchingUp) {
   Wipe();
   VotesFrom(At(1, 1));
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle_.checked(), 1u);
+  EXPECT_EQ(oracle_.check_count(), 1u);
 }
 
 TEST_F(AmnesiaOracleTest, RequiresAckedEntriesCommittedAfterAWipe) {
@@ -140,10 +140,10 @@ TEST_F(AmnesiaOracleTest, LogTruncationCancelsEarlierAcks) {
 
 TEST_F(AmnesiaOracleTest, InstalledSnapshotCountsAsAcknowledged) {
   Commit({At(1, 1), At(1, 2), At(2, 3)});
-  replica::SnapshotInstalledAt installed;
+  replica::SnapshotInstallFinished installed;
   installed.node = kNode;
   installed.position = At(2, 3);
-  oracle_.OnInstalled(installed);
+  oracle_.OnSnapshotInstalled(installed);
   Wipe();
   VotesFrom(At(1, 2));
   EXPECT_EQ(found(), 1u);

@@ -50,7 +50,7 @@ class CommitOracleTest : public testing::Test, public FakeProbe {
     view.id = id;
     view.replication = &replica.status;
     view.log_last = view.durable.log = replica.log.last();
-    view.log_proven = replica.proven;
+    view.log_loss_detectable_upto = replica.proven;
     return view;
   }
   // Sets the node's log, given by the terms of its entries.
@@ -70,7 +70,9 @@ class CommitOracleTest : public testing::Test, public FakeProbe {
   }
   void Event(std::uint32_t node) {
     const auto view = InspectReplica(NodeId(node));
-    if (view) losses_.OnLog(view->id, view->durable.log, view->log_proven);
+    if (view)
+      losses_.OnLogPositions(view->id, view->durable.log,
+                             view->log_loss_detectable_upto);
     oracle_.AfterEvent(NodeId(node), StatusOf(NodeId(node)));
   }
   // The node restarts with this log.
@@ -97,7 +99,7 @@ TEST_F(CommitOracleTest, AcceptsCommitOfEntryOnAMajority) {
   Log(3, {1});
   Commits(1, 2);
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle_.checked(), 1u);
+  EXPECT_EQ(oracle_.check_count(), 1u);
 }
 
 TEST_F(CommitOracleTest, FlagsCommitOfEntryOnOneReplica) {
@@ -235,7 +237,7 @@ TEST_F(CommitOracleTest, FlagsVoterSetsWithDisjointMajorities) {
     const std::size_t before = found();
     replicas_[n1].status.voters = c.voters;
     replicas_[n1].status.voters_next = c.next;
-    oracle_.OnRole({});
+    oracle_.OnRoleChanged({});
     Event(1);
     // In the first case n1 could be elected beside n2, and also beside n3.
     ASSERT_EQ(found() - before, c.findings);

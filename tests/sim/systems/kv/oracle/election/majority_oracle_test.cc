@@ -47,12 +47,12 @@ class MajorityOracleTest : public testing::Test, public FakeProbe {
     replica::RoleChanged role;
     role.node = NodeId(1);
     role.role = status_.role;
-    oracle_.OnRole(role);
+    oracle_.OnRoleChanged(role);
   }
   void Acknowledges(std::uint32_t node, std::uint64_t index) {
     replication::Promise promise;
     promise.log = {Term(1), LogIndex(index)};
-    replica::PromisingMessageSent sent;
+    replica::PromiseSent sent;
     sent.node = NodeId(node);
     sent.promise = &promise;
     oracle_.OnPromise(sent);
@@ -78,7 +78,7 @@ TEST_F(MajorityOracleTest, AcceptsCommitWithTwoOfThreeReplicas) {
   Acknowledges(2, 1);
   Commit(1);
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle_.checked(), 1u);
+  EXPECT_EQ(oracle_.check_count(), 1u);
 }
 
 TEST_F(MajorityOracleTest, FlagsCommitWithOneOfThreeReplicas) {
@@ -148,7 +148,7 @@ TEST_F(MajorityOracleTest, EntriesCommittedByAnEarlierLeaderAreNotChecked) {
   status_.commit = LogIndex(7);
   Lead();
   Commit(7);
-  EXPECT_EQ(oracle_.checked(), 0u);
+  EXPECT_EQ(oracle_.check_count(), 0u);
 }
 
 TEST_F(MajorityOracleTest, FollowersAreNotChecked) {
@@ -172,7 +172,7 @@ class WitnessTest : public MajorityOracleTest {
     Commit(1);
   }
   void Append(std::uint64_t index) {
-    status_.last = {Term(1), LogIndex(index)};
+    status_.last_log = {Term(1), LogIndex(index)};
     oracle_.AfterEvent(NodeId(1), &status_);
   }
 };

@@ -38,8 +38,10 @@ class MembershipOracleTest : public testing::Test, public FakeProbe {
     const replication::LogEntry entry{Term(term), LogIndex(index),
                                       replication::EntryKind::kConfig, payload};
     const std::vector<replication::LogEntry> entries{entry};
-    oracle_.OnAppended(
-        {.node = kFirst, .incarnation = {}, .before = {}, .entries = &entries});
+    oracle_.OnAppended({.node = kFirst,
+                        .incarnation = {},
+                        .previous_term = {},
+                        .entries = &entries});
     held_.Append(entry);
   }
   void Execute(std::uint64_t term, std::uint64_t index) {
@@ -54,7 +56,7 @@ class MembershipOracleTest : public testing::Test, public FakeProbe {
     ++status_.voters_version;
   }
   std::string Found() {
-    status_.last = held_.last();
+    status_.last_log = held_.last();
     oracle_.AfterEvent(kFirst, &status_);
     return log_.findings().empty() ? "" : log_.findings().back().text;
   }
@@ -73,7 +75,7 @@ TEST_F(MembershipOracleTest, VoterChangeTakesEffectWhenAppended) {
   Append(1, 1, two_);
   Count(two_);
   EXPECT_EQ(Found(), "");
-  EXPECT_EQ(oracle_.checked(), 2u);
+  EXPECT_EQ(oracle_.check_count(), 2u);
 }
 
 TEST_F(MembershipOracleTest, FlagsIgnoredVoterChange) {

@@ -18,7 +18,7 @@ class VoteOracleTest : public testing::Test, public FakeProbe {
 
   replication::ElectionView ElectionOf(NodeId id) const override {
     replication::ElectionView election;
-    election.hard_state = hard_state_[id];
+    election.hard_state_version = hard_state_[id];
     return election;
   }
   MetaVersion DurableMetaOf(NodeId id) const override { return durable_[id]; }
@@ -47,7 +47,7 @@ class VoteOracleTest : public testing::Test, public FakeProbe {
     changed.node = NodeId(node);
     changed.role = replication::Role::kLeader;
     changed.term = nodes_[NodeId(node)].term;
-    oracle_.OnRole(changed);
+    oracle_.OnRoleChanged(changed);
     Event(node);
   }
   std::size_t found() const { return log_.findings().size(); }
@@ -67,7 +67,7 @@ TEST_F(VoteOracleTest, AcceptsElectionByAMajorityOfDurableVotes) {
   }
   Leads(1);
   EXPECT_EQ(found(), 0u);
-  EXPECT_EQ(oracle_.checked(), 1u);
+  EXPECT_EQ(oracle_.check_count(), 1u);
 }
 
 TEST_F(VoteOracleTest, FlagsElectionThatReliesOnAnUnsyncedVote) {

@@ -9,39 +9,40 @@
 namespace wringer::sim {
 namespace {
 
-using replication::Versioned;
+using replication::VersionedValue;
 
-Versioned Written(std::uint64_t time, NodeId by, const std::string& value) {
+VersionedValue Written(std::uint64_t time, NodeId by,
+                       const std::string& value) {
   return {{time, by, OpId(time)}, false, value};
 }
 
 class ConflictOracleTest : public testing::Test {
  protected:
-  void Holds(NodeId node, const Versioned& value) {
+  void Holds(NodeId node, const VersionedValue& value) {
     oracle_.OnStoreChanged({.node = node,
                             .space = replication::StoreSpace::kData,
                             .owner = {},
                             .key = "k",
-                            .held = &value});
+                            .value = &value});
   }
   void Removes(NodeId node) {
     oracle_.OnStoreChanged({.node = node,
                             .space = replication::StoreSpace::kData,
                             .owner = {},
                             .key = "k",
-                            .held = nullptr});
+                            .value = nullptr});
   }
-  void Answers(const Versioned& value) {
+  void Answers(const VersionedValue& value) {
     oracle_.OnWriteAcknowledged({.node = value.version.node,
                                  .key = "k",
                                  .version = value.version,
                                  .position = {},
-                                 .asked = {},
-                                 .given = {}});
+                                 .requested_level = {},
+                                 .delivered_level = {}});
   }
 
-  WriteConflicts Count(const ConflictOracle::CalledAt& called = {}) const {
-    return oracle_.Count(called);
+  WriteConflicts Count(const ConflictOracle::CallEventByOp& called = {}) const {
+    return oracle_.CountConflicts(called);
   }
 
   World world_{{.seed = 1}};
@@ -49,21 +50,21 @@ class ConflictOracleTest : public testing::Test {
 };
 
 TEST_F(ConflictOracleTest, CausallyOrderedWritesAreNotLost) {
-  const Versioned a = Written(1, kN1, "a");
-  const Versioned b = Written(2, kN2, "b");
+  const VersionedValue a = Written(1, kN1, "a");
+  const VersionedValue b = Written(2, kN2, "b");
   Holds(kN1, a);
   Answers(a);
   Holds(kN2, a);
   Holds(kN2, b);
   Answers(b);
   Holds(kN1, b);
-  EXPECT_EQ(Count().answered, 2u);
+  EXPECT_EQ(Count().acknowledged, 2u);
   EXPECT_EQ(Count().lost, 0u);
 }
 
 TEST_F(ConflictOracleTest, OverwrittenConcurrentWriteIsLost) {
-  const Versioned a = Written(1, kN1, "a");
-  const Versioned b = Written(2, kN2, "b");
+  const VersionedValue a = Written(1, kN1, "a");
+  const VersionedValue b = Written(2, kN2, "b");
   Holds(kN1, a);
   Answers(a);
   Holds(kN2, b);
@@ -76,7 +77,7 @@ TEST_F(ConflictOracleTest, OverwrittenConcurrentWriteIsLost) {
 TEST_F(ConflictOracleTest, SequentialWritesFromOneNodeAreNotLost) {
   std::uint64_t time = 0;
   for (const NodeId node : {kN2, kN1, kN1}) {
-    const Versioned value = Written(++time, node, "x");
+    const VersionedValue value = Written(++time, node, "x");
     Holds(kN1, value);
     Holds(kN2, value);
     Answers(value);
@@ -85,11 +86,11 @@ TEST_F(ConflictOracleTest, SequentialWritesFromOneNodeAreNotLost) {
 }
 
 TEST_F(ConflictOracleTest, WriteStaysLostAfterItsNodeWritesAgain) {
-  const Versioned b = Written(2, kN2, "b");
-  const Versioned c = Written(3, kN1, "c");
+  const VersionedValue b = Written(2, kN2, "b");
+  const VersionedValue c = Written(3, kN1, "c");
   Holds(kN1, Written(1, kN1, "a"));
   Answers(Written(1, kN1, "a"));
-  for (const Versioned& value : {b, c}) {
+  for (const VersionedValue& value : {b, c}) {
     Holds(kN2, value);
     Holds(kN1, value);
     Answers(value);
@@ -98,22 +99,22 @@ TEST_F(ConflictOracleTest, WriteStaysLostAfterItsNodeWritesAgain) {
 }
 
 TEST_F(ConflictOracleTest, ConcurrentWritesKeptAsSiblingsAreNotLost) {
-  const Versioned a = ApplyWrite({}, Written(1, kN1, "a"), false);
-  const Versioned b = ApplyWrite({}, Written(2, kN2, "b"), false);
+  const VersionedValue a = ApplyWrite({}, Written(1, kN1, "a"), false);
+  const VersionedValue b = ApplyWrite({}, Written(2, kN2, "b"), false);
   Holds(kN1, a);
   Answers(a);
   Holds(kN2, b);
   Answers(b);
-  Holds(kN1, Join(a, b));
-  Holds(kN2, Join(a, b));
+  Holds(kN1, MergeVersioned(a, b));
+  Holds(kN2, MergeVersioned(a, b));
   EXPECT_EQ(Count().lost, 0u);
   EXPECT_EQ(Count().dropped, 0u);
 }
 
 // The next write of n1 seems to know all earlier ones of n1.
 TEST_F(ConflictOracleTest, DroppedSiblingIsLostDespiteLaterWrites) {
-  const Versioned a = ApplyWrite({}, Written(1, kN1, "a"), false);
-  const Versioned b = ApplyWrite({}, Written(2, kN2, "b"), false);
+  const VersionedValue a = ApplyWrite({}, Written(1, kN1, "a"), false);
+  const VersionedValue b = ApplyWrite({}, Written(2, kN2, "b"), false);
   Holds(kN1, a);
   Answers(a);
   Holds(kN2, b);
@@ -131,48 +132,48 @@ TEST_F(ConflictOracleTest, ValueLostInARestartIsNotADroppedSibling) {
 }
 
 TEST_F(ConflictOracleTest, CountsResurrectedOverwrittenValues) {
-  const Versioned a = ApplyWrite({}, Written(1, kN1, "a"), false);
+  const VersionedValue a = ApplyWrite({}, Written(1, kN1, "a"), false);
   Holds(kN2, a);
-  const Versioned b = ApplyWrite(a, Written(2, kN2, "b"), false);
+  const VersionedValue b = ApplyWrite(a, Written(2, kN2, "b"), false);
   Holds(kN2, b);
   Answers(b);
   // n2 held `a` in event 0, and the write of `b` was called in event 5.
-  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 0u);
+  EXPECT_EQ(Count({{OpId(2), 5}}).resurrected, 0u);
   // As if the write of `b` had not known `a`.
-  const Versioned alone = ApplyWrite({}, Written(2, kN2, "b"), false);
-  Holds(kN2, Join(a, alone));
-  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 1u);
-  EXPECT_EQ(Count({{OpId(2), 0}}).revived, 0u);  // they were concurrent
+  const VersionedValue alone = ApplyWrite({}, Written(2, kN2, "b"), false);
+  Holds(kN2, MergeVersioned(a, alone));
+  EXPECT_EQ(Count({{OpId(2), 5}}).resurrected, 1u);
+  EXPECT_EQ(Count({{OpId(2), 0}}).resurrected, 0u);  // they were concurrent
 }
 
 TEST_F(ConflictOracleTest, AllowsResurrectionAfterTombstonePurge) {
-  const Versioned a = ApplyWrite({}, Written(1, kN1, "a"), false);
+  const VersionedValue a = ApplyWrite({}, Written(1, kN1, "a"), false);
   Holds(kN2, a);
-  Versioned none = Written(2, kN2, "");
+  VersionedValue none = Written(2, kN2, "");
   none.tombstone = true;
-  const Versioned deletion = ApplyWrite(a, none, false);
+  const VersionedValue deletion = ApplyWrite(a, none, false);
   Holds(kN2, deletion);
   Answers(deletion);
-  Holds(kN2, Join(a, ApplyWrite({}, none, false)));
-  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 1u);
+  Holds(kN2, MergeVersioned(a, ApplyWrite({}, none, false)));
+  EXPECT_EQ(Count({{OpId(2), 5}}).resurrected, 1u);
   Holds(kN2, deletion);
   Removes(kN2);
   Holds(kN2, a);  // from a node that was down
-  EXPECT_EQ(Count({{OpId(2), 5}}).revived, 0u);
+  EXPECT_EQ(Count({{OpId(2), 5}}).resurrected, 0u);
 }
 
 TEST_F(ConflictOracleTest, MergesCountersFromAllReplicas) {
-  const auto counts = [&](NodeId node, const Versioned& value) {
+  const auto counts = [&](NodeId node, const VersionedValue& value) {
     oracle_.OnStoreChanged({.node = node,
                             .space = replication::StoreSpace::kData,
                             .owner = {},
                             .key = "counter/0",
-                            .held = &value});
+                            .value = &value});
   };
   counts(kN1, ApplyWrite({}, Written(1, kN1, "2"), true));
   counts(kN2, ApplyWrite({}, Written(2, kN2, "3"), true));
-  EXPECT_EQ(oracle_.Merged().at("counter/0"), "5");
-  EXPECT_EQ(Count().answered, 0u);
+  EXPECT_EQ(oracle_.FinalMergedValues().at("counter/0"), "5");
+  EXPECT_EQ(Count().acknowledged, 0u);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace {
 
 using replication::StoreSpace;
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 using wire::WriteLevelKind;
 
 class HintOracleTest : public testing::Test {
@@ -20,7 +20,7 @@ class HintOracleTest : public testing::Test {
   HintOracle& Judge(bool hints_count = false, bool synced = true) {
     oracle_.emplace(CopyGuarantees{.n = 3,
                                    .w = 2,
-                                   .hints_count = hints_count,
+                                   .hints_count_as_copies = hints_count,
                                    .hint_ttl = 10 * kSecond,
                                    .synced = synced},
                     &mirror_, &world_, &log_);
@@ -31,22 +31,22 @@ class HintOracleTest : public testing::Test {
     oracle_->OnStoreChanged(change);
   }
   void Holds(std::uint32_t node, Version version, bool tombstone = false) {
-    const Versioned held{version, tombstone, "v"};
+    const VersionedValue held{version, tombstone, "v"};
     Tell({.node = NodeId(node),
           .space = StoreSpace::kData,
           .owner = {},
           .key = "k",
-          .held = &held});
+          .value = &held});
   }
   // Without a version, the hint is dropped.
   void Hints(std::uint32_t node, std::uint32_t owner,
              std::optional<Version> version) {
-    const Versioned held{version.value_or(Version{}), false, "v"};
+    const VersionedValue held{version.value_or(Version{}), false, "v"};
     Tell({.node = NodeId(node),
           .space = StoreSpace::kHint,
           .owner = NodeId(owner),
           .key = "k",
-          .held = version ? &held : nullptr});
+          .value = version ? &held : nullptr});
   }
   void Acks(WriteLevelKind given,
             WriteLevelKind asked = WriteLevelKind::kQuorum) {
@@ -54,8 +54,8 @@ class HintOracleTest : public testing::Test {
                                   .key = "k",
                                   .version = kNew,
                                   .position = {},
-                                  .asked = {asked, 0},
-                                  .given = {given, 0}});
+                                  .requested_level = {asked, 0},
+                                  .delivered_level = {given, 0}});
   }
   void Reboots(std::uint32_t node, std::optional<Version> finds,
                bool power_lost = true, bool wiped = false) {
@@ -188,26 +188,26 @@ TEST_F(HintOracleTest, ExcusesCorruptionOnlyIfNodeReportsDataLoss) {
 
 TEST_F(HintOracleTest, DetectsWhetherAllReplicasOfAKeyAgree) {
   Judge();
-  EXPECT_TRUE(mirror_.Agree());
+  EXPECT_TRUE(mirror_.OwnersAgree());
   Holds(1, kNew);
-  EXPECT_FALSE(mirror_.Agree());
+  EXPECT_FALSE(mirror_.OwnersAgree());
   Holds(2, kNew);
   Holds(3, kNew);
   Holds(7, kOld);  // n7 is not an owner
-  EXPECT_TRUE(mirror_.Agree());
+  EXPECT_TRUE(mirror_.OwnersAgree());
   mirror_.OnBoot(NodeId(2), Incarnation(2));
-  EXPECT_FALSE(mirror_.Agree());
+  EXPECT_FALSE(mirror_.OwnersAgree());
 }
 
 TEST_F(HintOracleTest, DetectsWhetherASubsetOfReplicasAgrees) {
   Judge();
   const std::set<NodeId> two{NodeId(1), NodeId(3)};
   Holds(1, kNew);
-  EXPECT_FALSE(mirror_.AgreeAmong(two));
+  EXPECT_FALSE(mirror_.OwnersAgreeAmong(two));
   Holds(3, kNew);
-  EXPECT_TRUE(mirror_.AgreeAmong(two));
-  EXPECT_FALSE(mirror_.AgreeAmong({NodeId(1), NodeId(2)}));
-  EXPECT_TRUE(mirror_.AgreeAmong({NodeId(2)}));
+  EXPECT_TRUE(mirror_.OwnersAgreeAmong(two));
+  EXPECT_FALSE(mirror_.OwnersAgreeAmong({NodeId(1), NodeId(2)}));
+  EXPECT_TRUE(mirror_.OwnersAgreeAmong({NodeId(2)}));
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ namespace wringer::sim {
 namespace {
 
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 
 // Three owners, of whom a read asks two.
 class OverlapOracleTest : public testing::Test {
@@ -27,24 +27,25 @@ class OverlapOracleTest : public testing::Test {
                     keeps_tombstones, &mirror_, &world_, &log_);
   }
   void Holds(std::uint32_t node, Version version, bool tombstone = false) {
-    const Versioned held{version, tombstone, "v"};
+    const VersionedValue held{version, tombstone, "v"};
     oracle_->OnStoreChanged(
-        {.node = NodeId(node), .owner = {}, .key = "k", .held = &held});
+        {.node = NodeId(node), .owner = {}, .key = "k", .value = &held});
   }
   void Removes(std::uint32_t node) {
     oracle_->OnStoreChanged(
-        {.node = NodeId(node), .owner = {}, .key = "k", .held = nullptr});
+        {.node = NodeId(node), .owner = {}, .key = "k", .value = nullptr});
   }
   void Acknowledges(Version version) {
     oracle_->OnWriteAcknowledged({.node = NodeId(1),
                                   .key = "k",
                                   .version = version,
                                   .position = {},
-                                  .asked = {},
-                                  .given = {}});
+                                  .requested_level = {},
+                                  .delivered_level = {}});
   }
   bool Reads(Version version) {
-    return oracle_->JudgeRead({.op = OpId(1), .key = "k", .seen = version.op});
+    return oracle_->JudgeRead(
+        {.op = OpId(1), .key = "k", .observed_write = version.op});
   }
   bool Wrote(Version version) const {
     return oracle_->JudgeWrite({.op = version.op, .key = "k"});

@@ -9,20 +9,20 @@ namespace wringer::sim {
 namespace {
 
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 
 class RebuildOracleTest : public testing::Test {
  protected:
   RebuildOracleTest() : world_({.seed = 1}), log_(&world_) {}
 
   void Holds(std::uint32_t node, Version version, bool tombstone = false) {
-    const Versioned held{version, tombstone, "v"};
+    const VersionedValue held{version, tombstone, "v"};
     Changes(node, &held);
   }
   void Removes(std::uint32_t node) { Changes(node, nullptr); }
-  void Changes(std::uint32_t node, const Versioned* held) {
+  void Changes(std::uint32_t node, const VersionedValue* held) {
     const replica::StoreChanged change{
-        .node = NodeId(node), .owner = {}, .key = "k", .held = held};
+        .node = NodeId(node), .owner = {}, .key = "k", .value = held};
     mirror_.OnStoreChanged(change);
     oracle_.OnStoreChanged(change);
   }
@@ -38,9 +38,9 @@ class RebuildOracleTest : public testing::Test {
   std::size_t FindingsOfAnswer(std::uint32_t node,
                                std::optional<Version> version) {
     const std::size_t before = log_.findings().size();
-    const Versioned held{version.value_or(Version{}), false, "v"};
+    const VersionedValue held{version.value_or(Version{}), false, "v"};
     oracle_.OnStoreRead(
-        {.node = NodeId(node), .key = "k", .held = version ? &held : nullptr});
+        {.node = NodeId(node), .key = "k", .value = version ? &held : nullptr});
     return log_.findings().size() - before;
   }
 
@@ -61,7 +61,7 @@ TEST_F(RebuildOracleTest, WipedReplicaMustReturnDataHeldByOthers) {
   EXPECT_EQ(FindingsOfAnswer(1, kOld), 1u);
   EXPECT_EQ(FindingsOfAnswer(1, kNew), 0u);
   EXPECT_EQ(log_.findings()[0].rule, "rebuild");
-  EXPECT_EQ(oracle_.checked(), 3u);
+  EXPECT_EQ(oracle_.check_count(), 3u);
 }
 
 TEST_F(RebuildOracleTest, SkipsReplicasThatWereNotWiped) {
@@ -71,7 +71,7 @@ TEST_F(RebuildOracleTest, SkipsReplicasThatWereNotWiped) {
   EXPECT_EQ(FindingsOfAnswer(3, std::nullopt), 0u);
   Dies(3, /*wiped=*/false);
   EXPECT_EQ(FindingsOfAnswer(3, std::nullopt), 0u);
-  EXPECT_EQ(oracle_.checked(), 0u);
+  EXPECT_EQ(oracle_.check_count(), 0u);
 }
 
 TEST_F(RebuildOracleTest, DoesNotRequireVersionsOnTooFewReplicas) {

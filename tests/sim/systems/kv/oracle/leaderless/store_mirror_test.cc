@@ -8,7 +8,7 @@ namespace {
 
 using replication::StoreSpace;
 using replication::Version;
-using replication::Versioned;
+using replication::VersionedValue;
 
 const Version kOlder{5, NodeId(1), OpId(50)};
 const Version kNewer{9, NodeId(1), OpId(90)};
@@ -19,7 +19,7 @@ class StoreMirrorTest : public testing::Test {
       : mirror_([](Slice) { return std::vector{NodeId(1), NodeId(2)}; }) {}
 
   void Holds(std::uint32_t node, Version version, bool tombstone = false) {
-    const Versioned held{version, tombstone, "v"};
+    const VersionedValue held{version, tombstone, "v"};
     Change(node, &held);
   }
   void Removes(std::uint32_t node) { Change(node, nullptr); }
@@ -28,8 +28,8 @@ class StoreMirrorTest : public testing::Test {
                                  .key = "k",
                                  .version = version,
                                  .position = {},
-                                 .asked = {},
-                                 .given = {}});
+                                 .requested_level = {},
+                                 .delivered_level = {}});
   }
   std::vector<OpId> Lost() const {
     return mirror_.LostWrites({NodeId(1), NodeId(2)});
@@ -38,12 +38,12 @@ class StoreMirrorTest : public testing::Test {
   StoreMirror mirror_;
 
  private:
-  void Change(std::uint32_t node, const Versioned* held) {
+  void Change(std::uint32_t node, const VersionedValue* held) {
     mirror_.OnStoreChanged({.node = NodeId(node),
                             .space = StoreSpace::kData,
                             .owner = {},
                             .key = "k",
-                            .held = held});
+                            .value = held});
   }
 };
 
@@ -76,9 +76,9 @@ TEST_F(StoreMirrorTest, ADeletionIsNotLostWhenItsTombstoneIsRemoved) {
 TEST_F(StoreMirrorTest, CountsOnlyUpdatesToANewerVersion) {
   Holds(1, kOlder);
   Holds(1, kOlder);
-  EXPECT_EQ(mirror_.newer_versions(), 1);
+  EXPECT_EQ(mirror_.version_advances(), 1);
   Holds(1, kNewer);
-  EXPECT_EQ(mirror_.newer_versions(), 2);
+  EXPECT_EQ(mirror_.version_advances(), 2);
 }
 
 }  // namespace

@@ -15,12 +15,13 @@ class VersionOracleTest : public testing::Test {
     oracle_.AfterEvent(kN1, &status_);
   }
   void Holds(std::uint64_t time) {
-    const replication::Versioned held{{time, NodeId(2), OpId(1)}, false, "v"};
+    const replication::VersionedValue held{
+        {time, NodeId(2), OpId(1)}, false, "v"};
     oracle_.OnStoreChanged({.node = kN1,
                             .space = replication::StoreSpace::kData,
                             .owner = {},
                             .key = "k",
-                            .held = &held});
+                            .value = &held});
   }
   void Restarts(bool wiped) {
     oracle_.OnDeath({.node = kN1,
@@ -42,7 +43,7 @@ TEST_F(VersionOracleTest, AcceptsIncreasingVersions) {
   Numbers(5);  // the version is not greater, so it is not a new one
   Numbers(9);
   EXPECT_EQ(log_.total(), 0u);
-  EXPECT_EQ(oracle_.checked(), 2u);
+  EXPECT_EQ(oracle_.check_count(), 2u);
 }
 
 TEST_F(VersionOracleTest, FlagsVersionClockGoingBackwards) {
