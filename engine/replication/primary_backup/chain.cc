@@ -108,11 +108,6 @@ void PrimaryBackup::SubmitChainRead(const Submit& submit, Ready& ready) {
       StartReadRound(ready);
     return;
   }
-  if (leads()) {  // the primary is the whole chain
-    ready.reads.push_back(
-        {ticket, std::max(safe_index_, epoch_start_index_), level, true});
-    return;
-  }
   if (may_lack_acked_ ||
       (!HasValidLease() && !WR_MUTANT(kPbChainReadsWithoutLease))) {
     SubmitBoundedRead(ticket, level, ready);

@@ -38,7 +38,9 @@ void PrimaryBackup::SubmitRead(const Submit& submit, Ready& ready) {
     return;
   }
   const bool at_chain = level.kind == ReadLevelKind::kLease && chained();
-  if (at_chain && (!leads() || model_options_.ship == ShipTopology::kChain)) {
+  const bool tail_reads = model_options_.ship == ShipTopology::kChain &&
+                          ChainTail() != options_.self;
+  if (at_chain && (!leads() || tail_reads)) {
     SubmitChainRead(submit, ready);
     return;
   }
