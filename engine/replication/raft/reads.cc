@@ -31,6 +31,13 @@ void Raft::SubmitRead(const Submit& submit, Ready& ready) {
       ready.reads.push_back({ticket, committed_at_start_, level, false});
       return;
     case ReadLevelKind::kSession:
+      // Without a leader, the entry may never arrive: a node that was removed
+      // from the group gets no more entries.
+      if (status_.leader == kNoNode &&
+          submit.request.token.index > commit_index_) {
+        Refuse(ticket, Outcome::kNotLeader, ready);
+        return;
+      }
       RequestCommitIndex(submit.request.token.index, ready);
       ready.reads.push_back(
           {ticket, std::max(submit.request.token.index, committed_at_start_),
