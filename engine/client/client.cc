@@ -677,13 +677,24 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
   if (request.in_backoff || reply.attempt != request.attempts) return;
   if (outcome == Outcome::kLocked) return AwaitUnlock(it);
   if (outcome == Outcome::kWrongBootId) return ResendWithNewBoot(it);
+  RetryAfterRefusal(it, from, reply);
+}
+
+void Client::RetryAfterRefusal(Requests::iterator it, NodeId from,
+                               const ClientReply& reply) {
+  PendingRequest& request = it->second;
+  const Outcome outcome = reply.outcome;
   const bool overloaded = outcome == Outcome::kOverloaded;
   // No other node can do the work of an overloaded leader.
   const bool stays = overloaded && reply.leader_hint == from &&
                      !router_.AnyNodeMayServe(request.operation);
+  const NodeId hint =
+      outcome == Outcome::kNotLeader && reply.leader_hint == kNoNode
+          ? router_.FallbackForRead(request.operation, env_->clock->Monotonic())
+          : reply.leader_hint;
   const NodeId next =
       stays ? from
-            : router_.NextTarget(request.operation, from, reply.leader_hint,
+            : router_.NextTarget(request.operation, from, hint,
                                  env_->clock->Monotonic(), &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
@@ -694,11 +705,11 @@ void Client::OnRefused(Requests::iterator it, NodeId from,
     router_.OnReadFailed(from, env_->clock->Monotonic());
   }
   // The search follows each hint only once, so the attempts stay limited.
-  if (outcome == Outcome::kNotLeader && next == reply.leader_hint &&
+  if (outcome == Outcome::kNotLeader && next == hint &&
       request.sent_at >= request.failover_until) {
     ++request.hints_followed;
   }
-  const bool prompt = !overloaded && next == reply.leader_hint &&
+  const bool prompt = !overloaded && next == hint &&
                       ++request.redirects <= options_.immediate_redirects;
   Retry(it, next, prompt);
 }

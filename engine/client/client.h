@@ -174,6 +174,8 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   void OnReply(NodeId from, wire::ClientReply reply);
   void OnRefused(Requests::iterator it, NodeId from,
                  const wire::ClientReply& reply);
+  void RetryAfterRefusal(Requests::iterator it, NodeId from,
+                         const wire::ClientReply& reply);
   // `expected`: the node had already failed to respond.
   void OnConnectionBroken(Requests::iterator it, bool expected);
   bool IsFailingOver(const PendingRequest& request) const;

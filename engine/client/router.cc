@@ -122,6 +122,12 @@ NodeId Router::FirstUsableNode(NodeId node, Nanos now) const {
   return node;
 }
 
+NodeId Router::FallbackForRead(const Operation& operation, Nanos now) const {
+  const bool usable = !options_.leaderless && AnyNodeMayServe(operation) &&
+                      !IsAvoided(leader_, now);
+  return usable ? leader_ : kNoNode;
+}
+
 NodeId Router::NextTarget(const Operation& operation, NodeId failed,
                           NodeId hint, Nanos now, NodeSearch* search) {
   // A search for the leader avoids no node, because any of them may lead.

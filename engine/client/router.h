@@ -46,6 +46,11 @@ class Router {
   // attempt. The node may have halted or left the group, so it is avoided for a
   // while. Otherwise a client without retries would fail there for ever.
   void OnReadFailed(NodeId node, Nanos now) { AvoidNode(node, now); }
+  // A node has refused a read that any node may answer, and knows no leader; it
+  // may have left the group. Returns this client's own guess of the leader,
+  // which then serves as the hint. kNoNode for other operations, and if the
+  // guess is avoided.
+  NodeId FallbackForRead(const Operation& operation, Nanos now) const;
   // Returns the node for the next attempt, after `failed` refused or did not
   // respond. `hint` is the node that `failed` named as leader; 0 if none.
   NodeId NextTarget(const Operation& operation, NodeId failed, NodeId hint,

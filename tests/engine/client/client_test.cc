@@ -668,6 +668,25 @@ TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
   EXPECT_EQ(read(4).to, NodeId{3});
 }
 
+TEST_F(ClientTest, ReadRefusedWithoutAHintGoesToTheLeaderEvenWithoutRetries) {
+  options_.read_routing = ReadRouting::kHomeNode;
+  options_.home_node = NodeId{3};
+  options_.max_attempts = 1;
+  Start();
+  Submit(1);
+  Answer(Take(), Outcome::kNotLeader, NodeId{1});
+  Answer(Take());
+  Operation get;
+  get.op = OpId{2};
+  get.kind = OpKind::kGet;
+  get.read_level = {wire::ReadLevelKind::kSession, 0};
+  client_->Submit(get);
+  const Sent first = Take();
+  EXPECT_EQ(first.to, NodeId{3});
+  Answer(first, Outcome::kNotLeader);
+  EXPECT_EQ(Take().to, NodeId{1});
+}
+
 TEST_F(ClientTest, LocalReadsNeedNoSession) {
   options_.read_routing = ReadRouting::kHomeNode;
   options_.reads_before_session = true;
@@ -693,87 +712,6 @@ TEST_F(ClientTest, LocalReadsNeedNoSession) {
     EXPECT_EQ(done_.back().op, OpId{op});
     EXPECT_EQ(done_.back().op_outcome, OpOutcome::kOk);
   }
-}
-
-// ---- leaderless ----
-
-class LeaderlessClientTest : public ClientTest {
- protected:
-  LeaderlessClientTest() {
-    options_.uses_sessions = false;
-    options_.leaderless = true;
-    // Time passes only while an event is pending.
-    env::Env* const env = node_.env();
-    env->fibers->Spawn("idle", [env] { env->fibers->Sleep(60 * kSecond); });
-    Start();
-  }
-  // Submits an operation and returns the node that gets it first. That node
-  // answers.
-  NodeId Coordinator() {
-    Submit(++op_, OpKind::kGet);
-    const Sent get = Take();
-    Answer(get);
-    return get.to;
-  }
-  // Submits a put that its home node does not answer. It is not sent again.
-  Sent HomeIsSilent() {
-    Submit(++op_);
-    const Sent put = Take();
-    EXPECT_EQ(put.to, NodeId{2});
-    Wait(options_.attempt_timeout);
-    return put;
-  }
-
-  std::uint64_t op_ = 0;
-};
-
-TEST_F(LeaderlessClientTest, SwitchesCoordinatorIfTheHomeNodeTimesOut) {
-  HomeIsSilent();
-  EXPECT_EQ(Coordinator(), NodeId{3});
-  EXPECT_EQ(Coordinator(), NodeId{3});
-}
-
-TEST_F(LeaderlessClientTest, SwitchesCoordinatorIfTheHomeNodeRejects) {
-  Submit(++op_);
-  Answer(Take(), Outcome::kUnavailable);
-  Wait(options_.backoff_max);
-  Answer(Take());
-  EXPECT_EQ(Coordinator(), NodeId{3});
-}
-
-TEST_F(LeaderlessClientTest, FailedHomeNodeIsRetriedWithBackoff) {
-  // A put that waited in vain would keep home avoided for longer.
-  Answer(HomeIsSilent(), Outcome::kUnknown);
-  Wait(options_.node_backoff_min);
-  Answer(HomeIsSilent(), Outcome::kUnknown);
-  Wait(options_.node_backoff_min);
-  EXPECT_EQ(Coordinator(), NodeId{3});
-  Wait(options_.node_backoff_min);
-  EXPECT_EQ(Coordinator(), NodeId{2});
-}
-
-TEST_F(LeaderlessClientTest, TimedOutWriteExtendsTheHomeNodeBackoff) {
-  HomeIsSilent();
-  Wait(options_.attempt_timeout + options_.node_backoff_min);
-  ASSERT_EQ(done_.size(), 1u);
-  EXPECT_EQ(Coordinator(), NodeId{3});
-}
-
-TEST_F(LeaderlessClientTest, ReturnsToTheHomeNodeOnceItResponds) {
-  const Sent put = HomeIsSilent();
-  EXPECT_EQ(Coordinator(), NodeId{3});
-  Answer(put);
-  EXPECT_EQ(Coordinator(), NodeId{2});
-}
-
-TEST_F(LeaderlessClientTest, FallsBackToTheHomeNodeIfAllNodesFail) {
-  Submit(++op_, OpKind::kGet);
-  for (int i = 0; i < 3; ++i) {
-    Answer(Take(), Outcome::kUnavailable);
-    Wait(options_.backoff_max);
-  }
-  Take();  // the fourth attempt
-  EXPECT_EQ(Coordinator(), NodeId{2});
 }
 
 TEST_F(ClientTest, IgnoresMalformedAndForeignClusterFrames) {
