@@ -96,7 +96,6 @@ void AddSweep(CommandLine* line) {
       line->Add("sweep", "Run scenarios as they are written, with many seeds",
                 ValidateAndRunSweep, sweep);
   AddCampaignOptions(app, sweep.get());
-  AddSwarm(app, &sweep->swarm);
   line->AddCommon(app);
 }
 
@@ -194,20 +193,11 @@ void AddPartOptions(CLI::App* app, sim::PartFlags* flags) {
   }
 }
 
-std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,
-                                              sim::SwarmFlags* flags) {
-  std::vector<CLI::Option*> options = {app->add_flag(
+void AddGeneratorOptions(CLI::App* app, sim::SwarmFlags* flags) {
+  app->add_flag(
       "--beyond", flags->beyond_fault_tolerance,
-      "Also generate faults that the design is not required to tolerate")};
-  options.push_back(AddFeature(app, &flags->feature));
-  return options;
-}
-
-void AddSwarm(CLI::App* app, sim::SwarmFlags* flags) {
-  CLI::Option* swarm = app->add_flag("--swarm", flags->enabled)->group("");
-  for (CLI::Option* option : AddGeneratorOptions(app, flags)) {
-    option->needs(swarm)->group("");
-  }
+      "Also generate faults that the design is not required to tolerate");
+  AddFeature(app, &flags->feature);
 }
 
 CLI::Option* AddFeature(CLI::App* app, std::string* feature) {

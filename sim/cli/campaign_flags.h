@@ -53,12 +53,7 @@ int ValidateAndRunSweep(const CommonOptions& common,
                         const sim::SweepOptions& sweep);
 
 // --beyond, --feature.
-std::vector<CLI::Option*> AddGeneratorOptions(CLI::App* app,
-                                              sim::SwarmFlags* flags);
-
-// The same behind --swarm, which `fuzz` has replaced. The help does not show
-// them, but recorded commands use them.
-void AddSwarm(CLI::App* app, sim::SwarmFlags* flags);
+void AddGeneratorOptions(CLI::App* app, sim::SwarmFlags* flags);
 CLI::Option* AddFeature(CLI::App* app, std::string* feature);
 
 // --seed S.

@@ -33,7 +33,7 @@ struct RunFiles {
 };
 
 struct RunOptionsCli {
-  std::string scenario;  // empty: --swarm draws everything
+  std::string scenario;  // `fuzz` generates everything if it is empty
   sim::SwarmFlags swarm;
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;     // --set KEY=VALUE
@@ -69,8 +69,7 @@ struct KeepOptions {
 };
 
 struct ShrinkOptionsCli {
-  std::string scenario;  // or a capsule; empty: --swarm draws everything
-  sim::SwarmFlags swarm;
+  std::string scenario;  // or a capsule
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
   std::optional<std::int64_t> time_budget_ns;  // --for
@@ -98,7 +97,6 @@ struct ScenarioOptions {
   std::vector<std::string> paths;
   std::vector<std::string> tags;  // list: only scenarios with all of them
   std::string html;               // list: writes an index as a page
-  sim::SwarmFlags swarm;          // dump only
   std::optional<std::uint64_t> seed;
   std::vector<std::string> settings;
 };
@@ -170,6 +168,10 @@ int CheckHistoryFile(const CommonOptions& common,
 int Init(const CommonOptions& common, const InitOptions& options);
 int ListMutants(const CommonOptions& common, const MutantsOptions& options);
 int ServePlayground(const PlaygroundOptions& options);
+// `fuzz --seed --dump`: prints the run's scenario, with every fault written
+// out. REQUIRES: options.seed is set.
+int DumpGeneratedScenario(const CommonOptions& common,
+                          const RunOptionsCli& options);
 int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options);
 
 }  // namespace wringer::cli

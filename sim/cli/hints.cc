@@ -45,6 +45,7 @@ constexpr OptionSynonym kOptionSynonyms[] = {
     {"", "--baseline", "commit known failures with `keep FAILURE --known`"},
     {"", "--corpus", "commit failures with `keep FAILURE`"},
     {"", "--cause-runs", "use --reruns N"},
+    {"", "--swarm", "`fuzz` generates faults; `fuzz --seed N` repeats one run"},
     {"", "--seeds-from", "use --seeds commit"},
     {"", "--model", "use --set replication.model=NAME"},
     {"", "--replication", "use --set replication.model=NAME"},

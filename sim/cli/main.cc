@@ -105,12 +105,11 @@ void AddRunOutput(CLI::App* app, RunOptionsCli* options) {
                  "Do not save a failure");
 }
 
-// The options of a command whose scenario is a file, or is drawn by --swarm.
+// The options that select one run: a scenario, a seed and settings.
 template <typename Options>
 void AddRunSelectionOptions(CLI::App* app, Options* options,
                             const char* about = "A TOML scenario") {
   app->add_option("scenario", options->scenario, about);
-  AddSwarm(app, &options->swarm);
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
   AddMutants(app, &options->settings);
@@ -146,18 +145,10 @@ int Fuzz(const CommonOptions& common, FuzzOptions options) {
   if (campaign.scenarios.size() > 1) {
     return PrintError("--seed repeats one run", "give one scenario, or none");
   }
-  if (options.dump) {
-    return ScenarioTool(common, {.verb = "dump",
-                                 .paths = campaign.scenarios,
-                                 .tags = {},
-                                 .html = "",
-                                 .swarm = campaign.swarm,
-                                 .seed = run.seed,
-                                 .settings = campaign.settings});
-  }
   if (!campaign.scenarios.empty()) run.scenario = campaign.scenarios[0];
   run.swarm = campaign.swarm;
   run.settings = campaign.settings;
+  if (options.dump) return DumpGeneratedScenario(common, run);
   run.files.html = campaign.html;
   run.reruns = campaign.reruns;
   return RunScenario(common, run);
@@ -259,7 +250,6 @@ void AddScenario(CommandLine* line) {
                     "list: only scenarios with this tag");
   app->add_option("--html", options->html,
                   "list: write an HTML index by topic");
-  AddSwarm(app, &options->swarm);
   AddSeed(app, &options->seed);
   AddSettings(app, &options->settings);
   line->AddCommon(app);

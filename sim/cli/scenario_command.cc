@@ -89,27 +89,6 @@ int Dump(const CommonOptions& common, const ScenarioOptions& options) {
   return sim::kHeld;
 }
 
-// Prints the scenario that the swarm draws from the seed, with every fault
-// written out.
-int DumpSwarm(const CommonOptions& common, const ScenarioOptions& options) {
-  if (!options.seed) {
-    return PrintError("--swarm requires a seed", "add --seed S");
-  }
-  if (options.paths.size() > 1) {
-    return PrintError("--swarm takes one base scenario at a time",
-                      "give one file, or none");
-  }
-  const auto base = LoadSwarmBase(
-      common, options.paths.empty() ? "" : options.paths[0], options.settings);
-  if (!base) return sim::kUsage;
-  const sim::ParseResult run =
-      sim::ScenarioOfSeed(options.swarm, *base, *options.seed);
-  PrintDiagnostics(common, run.diagnostics);
-  if (!run.ok()) return sim::kUsage;
-  PrintStdout(sim::DumpScenario(sim::WithRandomFaultsListed(*run.scenario)));
-  return sim::kHeld;
-}
-
 // Keeps the scenarios that have all of `tags`. Returns the number of scenarios
 // per tag, counted before the filtering.
 std::map<std::string, int> KeepTagged(
@@ -253,6 +232,16 @@ int Format(const ScenarioOptions& options) {
 
 }  // namespace
 
+int DumpGeneratedScenario(const CommonOptions& common,
+                          const RunOptionsCli& options) {
+  if (common.json) return PrintError("--dump prints TOML", "omit --json");
+  const auto run = ChooseRun(common, "fuzz", options.scenario, options.swarm,
+                             options.settings, options.seed);
+  if (!run) return sim::kUsage;
+  PrintStdout(sim::DumpScenario(sim::WithRandomFaultsListed(run->scenario)));
+  return sim::kHeld;
+}
+
 int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
   const bool speaks_toml = options.verb == "dump" || options.verb == "fmt" ||
                            options.verb == "reference";
@@ -260,10 +249,6 @@ int ScenarioTool(const CommonOptions& common, const ScenarioOptions& options) {
     return PrintError(
         absl::StrCat("scenario ", options.verb, " does not support --json"),
         "`scenario check`, `list` and `schema` write JSON");
-  }
-  if (options.swarm.enabled) {
-    if (options.verb == "dump") return DumpSwarm(common, options);
-    return PrintError("--swarm works only with `scenario dump`");
   }
   const bool wants_paths = options.verb == "check" || options.verb == "dump" ||
                            options.verb == "fmt";

@@ -27,7 +27,7 @@ struct ChosenRun {
   std::uint64_t seed = 0;
   std::string scenario_path;  // the path of the scenario, or kSwarmPath
 };
-// Reads the scenario at `path`, or draws it if --swarm is given, and chooses
+// Reads the scenario at `path`, or generates it for `fuzz`, and chooses
 // the seed. On an error, prints it and returns nullopt. `command` is used in
 // the error message for a missing scenario.
 std::optional<ChosenRun> ChooseRun(const CommonOptions& common, Slice command,

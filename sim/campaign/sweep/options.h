@@ -11,7 +11,7 @@ namespace wringer::sim {
 
 // For commands that can draw their scenario from the seed.
 struct SwarmFlags {
-  bool enabled = false;  // `fuzz`, or the older --swarm
+  bool enabled = false;  // the command is `fuzz`
   // --beyond: also more faults than the design survives.
   bool beyond_fault_tolerance = false;
   std::string feature{};  // --feature: give all runs to this feature

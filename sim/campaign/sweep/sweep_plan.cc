@@ -37,7 +37,7 @@ std::string IdentityWithFlags(const Scenario& scenario,
                               const SweepOptions& options) {
   std::string identity = IdentityOf(scenario);
   if (!options.swarm.enabled) return identity;
-  absl::StrAppend(&identity, " --swarm", SwarmFlagsText(options.swarm));
+  absl::StrAppend(&identity, " fuzz", SwarmFlagsText(options.swarm));
   for (const std::string& setting : options.settings) {
     absl::StrAppend(&identity, " --set ", setting);
   }

@@ -249,7 +249,7 @@ class ShrinkCommand {
 
 int ShrinkScenario(const CommonOptions& common,
                    const ShrinkOptionsCli& options) {
-  auto chosen = ChooseRun(common, "shrink", options.scenario, options.swarm,
+  auto chosen = ChooseRun(common, "shrink", options.scenario, /*swarm=*/{},
                           options.settings, options.seed);
   if (!chosen) return sim::kUsage;
   chosen->scenario.seed = chosen->seed;

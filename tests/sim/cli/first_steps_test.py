@@ -81,11 +81,12 @@ class FirstSteps(InScratch):
 
     def test_replication_model_name_is_accepted_with_hyphen_or_underscore(self):
         self.call(0, "scenario", "check", self.tiny, "--set", "replication.model=primary-backup")
-        self.call(0, "scenario", "dump", "--swarm", "--set", "replication.model=primary_backup", "--seed", "1")
+        self.call(0, "fuzz", "--dump", "--set", "replication.model=primary_backup", "--seed", "1")
 
     def test_common_wrong_commands_and_options_get_a_helpful_hint(self):
         for words, hint in ((["run", self.tiny, "--seeds", "1..9"], "`sweep` runs many"),
-                            (["sweep", "--swarm", "--model", "raft"], "--set replication.model"),
+                            (["fuzz", "--model", "raft"], "--set replication.model"),
+                            (["sweep", self.tiny, "--swarm"], "`fuzz`"),
                             (["sweep", self.tiny, "--perfetto"], "an option of run, replay"),
                             (["minimize", self.tiny], '"shrink"')):
             self.assertIn(hint, self.call(2, *words))
