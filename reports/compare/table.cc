@@ -171,6 +171,21 @@ class ComparisonTableBuilder {
     return {std::ranges::min(figures), std::ranges::max(figures)};
   }
 
+  // True if there are enough seeds for a test, and no two designs pass it. A
+  // tail latency that half of the runs reach has an arbitrary median.
+  bool DiffersOnlyByChance(Measure measure) const {
+    if (GetMeasureInfo(measure).worst) return false;
+    const std::vector<ComparedCell>& cells = comparison_.cells;
+    for (std::size_t i = 0; i < cells.size(); ++i) {
+      for (std::size_t j = 0; j < i; ++j) {
+        const Difference difference = DifferenceOf(cells[i], cells[j], measure);
+        if (!difference.has_interval || difference.is_significant())
+          return false;
+      }
+    }
+    return true;
+  }
+
   // 0 if a short table should not have the measure.
   std::int64_t WeightOf(Measure measure) const {
     const MeasureInfo& info = GetMeasureInfo(measure);
@@ -181,6 +196,7 @@ class ComparisonTableBuilder {
       case RowVisibility::kIfNonZero:
         return IsWithinNoise(info, 0, high) ? 0 : kFixedWeight;
       case RowVisibility::kIfItDiffers:
+        if (DiffersOnlyByChance(measure)) return 0;
         break;
       case RowVisibility::kNever:
         return 0;

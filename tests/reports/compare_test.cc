@@ -122,6 +122,23 @@ std::vector<std::string> ShortTitles(const Comparison& c) {
   return titles;
 }
 
+TEST(ComparisonTable, ShortTableOmitsAMedianThatDiffersOnlyByChance) {
+  const auto shows_p99 = [](const std::vector<std::int64_t>& a,
+                            const std::vector<std::int64_t>& b) {
+    Comparison c = TwoEngines();
+    c.best.clear();
+    c.cells = {Cell("btree", Measure::kWriteP99, a),
+               Cell("lsm", Measure::kWriteP99, b)};
+    return std::ranges::count(ShortTitles(c), "write, p99") == 1;
+  };
+  constexpr std::int64_t kLow = kMillisecond;
+  constexpr std::int64_t kHigh = 1000 * kMillisecond;
+  EXPECT_FALSE(shows_p99({kLow, kLow, kLow, kLow, kHigh, kHigh, kHigh},
+                         {kLow, kHigh, kHigh, kHigh, kHigh, kLow, kLow}));
+  EXPECT_TRUE(shows_p99(std::vector(7, kLow), std::vector(7, kHigh)));
+  EXPECT_TRUE(shows_p99({kLow}, {kHigh})) << "too few seeds for a test";
+}
+
 TEST(DesignRecommendation, RequiresAMetricToOptimize) {
   Comparison c = TwoEngines();
   EXPECT_EQ(Recommendation(c), "Recommended: lsm, by write_p99.");
