@@ -280,6 +280,22 @@ TEST(Linearizable, StaleReadUnderTwoLeadersIsReportedAsSplitBrain) {
   ExpectFound(Judge(Check::kLinearizable, s.history), "split-brain");
 }
 
+TEST(Linearizable, StaleReadAtALeaderThatHasSteppedDownIsNoSplitBrain) {
+  TwoLeaders leaders;
+  auto& [s, n1, n2, a, b, r] = leaders;
+  s[b].log_position = {.index = 9, .index_in_entry = 0, .term = 2};
+  s.history.AddNodeEvent(
+      {.ns = 0, .node = n1, .kind = NodeEventKind::kLeader, .term = 1});
+  s.history.AddNodeEvent(
+      {.ns = 5 * kMs, .node = n2, .kind = NodeEventKind::kLeader, .term = 2});
+  s.history.AddNodeEvent({.ns = s[r].call_ns - 1,
+                          .node = n1,
+                          .kind = NodeEventKind::kFollower,
+                          .term = 2});
+  s.history.Seal();
+  ExpectFound(Judge(Check::kLinearizable, s.history), "stale-read");
+}
+
 // An old leader still answers reads while the new leader is down for a moment.
 // A write that the new leader acknowledged is not lost: the read was stale.
 TEST(LostAcks, StaleReadFromADeposedLeaderIsNotALostWrite) {

@@ -65,6 +65,12 @@ std::string ConcurrentLeadersText(const History& history, std::int64_t ns) {
 bool IsSplitBrain(const History& history, const Operation& reader,
                   const Operation& victim, std::string* leaders) {
   if (reader.node == 0 || reader.node == victim.node) return false;
+  // A follower of the write's own leader only lags, whoever led before.
+  const NodeEvent* role = RoleAt(history, reader.node, reader.call_ns);
+  if (role != nullptr && role->kind == NodeEventKind::kFollower &&
+      victim.log_position.present() && role->term == victim.log_position.term) {
+    return false;
+  }
   // A replaced leader may have answered the read or accepted the write. So look
   // for two leaders at the times of both operations.
   for (const std::int64_t ns :
