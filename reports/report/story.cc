@@ -289,14 +289,18 @@ std::string MissingWriteReason(const ReportWriteCopy& copy,
                                        : ", in a crash");
 }
 
+// The index of the node that acknowledged the story's write, or kNoIndex.
+std::int32_t AckingNode(const ReportStory& story, const RunReport& report) {
+  if (story.subject == kNoIndex) return kNoIndex;
+  return report.operations[static_cast<std::size_t>(story.subject)].node - 1;
+}
+
 // Among the faults of the story up to `at_ns`, returns the last one that hit
 // the node which had acknowledged the write. Returns null if there is none.
 const ReportFault* FaultOnAckingNode(const ReportStory& story,
                                      const RunReport& report,
                                      std::int64_t at_ns) {
-  if (story.subject == kNoIndex) return nullptr;
-  const std::int32_t confirmed =
-      report.operations[static_cast<std::size_t>(story.subject)].node - 1;
+  const std::int32_t confirmed = AckingNode(story, report);
   const ReportFault* last = nullptr;
   for (const ReportStep& step : story.steps) {
     if (step.fault == kNoIndex || step.at_ns > at_ns) continue;
@@ -442,7 +446,9 @@ std::string CauseText(const ReportStory& story, const RunReport& report,
     const std::string lack = MissingWriteReason(copy, wrong_ns);
     if (lack.empty()) return "";
     const std::string& node = report.nodes[static_cast<std::size_t>(speaker)];
-    if (led_from < 0) return absl::StrCat(node, " ", lack, ".");
+    // A change of leader explains nothing if the write was made on that node.
+    if (led_from < 0 || speaker == AckingNode(story, report))
+      return absl::StrCat(node, " ", lack, ".");
     const ReportFault* fault =
         with_fault ? FaultOnAckingNode(story, report, led_from) : nullptr;
     return absl::StrCat(

@@ -73,9 +73,9 @@ class Errors {
   bool most() const { return 2 * failed_ > all_; }
 
   // "24 of 8,625 workload operations".
-  std::string ShareText() const {
-    return absl::StrCat(CountText(failed_), " of ", CountText(all_),
-                        " workload operation", all_ == 1 ? "" : "s");
+  std::string ShareText(Slice noun) const {
+    return absl::StrCat(CountText(failed_), " of ", CountText(all_), " ", noun,
+                        all_ == 1 ? "" : "s");
   }
 
   // "not leader (20), no response (4)".
@@ -220,7 +220,9 @@ void AddOutageLines(const JudgedRun& run, reports::RunReport* report) {
     report->verdict_lines.push_back(
         {errors.most() ? LineSign::kWarning : LineSign::kNeutral,
          "refused or timed out",
-         absl::StrCat(errors.ShareText(), ": ", errors.ListText()), "", kind});
+         absl::StrCat(errors.ShareText("workload operation"), ": ",
+                      errors.ListText()),
+         "", kind});
   }
   const Ledger& ledger = run.result.ledger;
   for (const bool reads : {true, false}) {
@@ -261,10 +263,10 @@ std::optional<Interval> UnservedTimeOf(const RunResult& result,
 std::string OutageFacts(const JudgedRun& run, const Interval& time) {
   std::vector<std::string> sentences;
   if (const Errors errors(run, time); errors.any()) {
-    sentences.push_back(
-        absl::StrCat("From ", reports::ShortDuration(time.from_ns), " to ",
-                     reports::ShortDuration(time.to_ns),
-                     ", calls did not succeed: ", errors.ListText(), "."));
+    sentences.push_back(absl::StrCat(
+        "Between ", reports::ShortDuration(time.from_ns), " and ",
+        reports::ShortDuration(time.to_ns), ", ", errors.ShareText("call"),
+        " did not succeed: ", errors.ListText(), "."));
   }
   const Streams streams(
       run.result,

@@ -316,8 +316,7 @@ std::string RegressionToml(const ShrinkReport& story) {
   absl::StrAppend(
       &out,
       WrapText(absl::StrCat("Shrunk by wringer from ", story.path,
-                            ", whose seed was ", SeedText(story.seed), ", in ",
-                            Pluralize(story.shrunk.runs, "run"),
+                            ", whose seed was ", SeedText(story.seed),
                             story.shrunk.complete ? "." : "; stopped early."),
                "# ", "# "),
       DumpDifferences(scenario));

@@ -90,18 +90,19 @@ std::string WriteCostText(const WriteCost& then, const WriteCost& now) {
   using reports::ShortDuration;
   if (then.median_latency == 0 || now.median_latency == 0) return "";
   if (now.lost_leader && then.has_leader && !then.lost_leader) {
-    return absl::StrCat("A write then takes ",
+    return absl::StrCat("In this run, a write then takes ",
                         ShortDuration(then.median_latency), " instead of ",
                         ShortDuration(now.median_latency),
-                        ". The faults missed its leader, so this run did not "
+                        ". The faults missed its leader, so it did not "
                         "test its failover.");
   }
   if (ShortDuration(then.median_latency) == ShortDuration(now.median_latency) &&
       ShortDuration(then.longest_outage) == ShortDuration(now.longest_outage)) {
     return "It has no measurable cost in this run.";
   }
-  return absl::StrCat("A write then takes ", ShortDuration(then.median_latency),
-                      " instead of ", ShortDuration(now.median_latency),
+  return absl::StrCat("In this run, a write then takes ",
+                      ShortDuration(then.median_latency), " instead of ",
+                      ShortDuration(now.median_latency),
                       ", and the longest time without writes is ",
                       ShortDuration(then.longest_outage), " instead of ",
                       ShortDuration(now.longest_outage), ".");

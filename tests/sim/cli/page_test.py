@@ -218,7 +218,7 @@ faults.timeline = [{ at = "2s", do = "power-loss", node = "all", keep = "0%", fo
         data = data_of(page)
         steps = [step["text"][:3] for step in data["stories"][0]["steps"]]
         self.assertEqual(steps[:2], ["T1:", "T2:"])
-        self.assertRegex(page, "A write then takes [1-9]")
+        self.assertRegex(page, "In this run, a write then takes [1-9]")
         self.assertNotIn("undecided", [c["result"] for c in data["checks"]])
         page = page_of_text(
             RAFT + "workload.mix = { get = 0, put = 0, transfer = 5, scan = 1 }")
