@@ -596,7 +596,7 @@ class ClusterModeTest(RealTest):
             finally:
                 client.close()
             lines = [line.split() for line in nodes.splitlines()]
-            members = [dict(zip(member[::2], member[1::2])) for member in shards[0][3]]
+            members = [dict(zip(member[::2], member[1::2], strict=True)) for member in shards[0][3]]
             return (f"MOVED 12182 127.0.0.1:{port}" in str(redirection)  # Redis has "foo" in this slot
                     and [line[1:3] + line[-1:] for line in lines[:1]] == [[f"127.0.0.1:{port}@{port}", "master", "0-16383"]]
                     and sorted(line[2] for line in lines[1:]) == ["myself,slave", "slave"]
