@@ -7,18 +7,19 @@
 
 namespace wringer::sim {
 
-WorkerPool::WorkerPool(const WorkerPoolOptions& options, Work work,
+WorkerPool::WorkerPool(const WorkerPoolOptions& options, JobFunction work,
                        WorkerInit enter)
     : options_(options),
-      work_(std::move(work)),
+      run_job_(std::move(work)),
       init_worker_(std::move(enter)) {}
 WorkerPool::~WorkerPool() = default;
 
-void WorkerPool::Run(const Next& next, const Done& done, const Tick& tick) {
+void WorkerPool::Run(const NextJobCallback& next, const DoneCallback& done,
+                     const TickCallback& tick) {
   while (tick()) {
     const std::optional<std::uint64_t> job = next();
     if (!job) return;
-    done({.job = *job, .output = work_(*job)});
+    done({.job = *job, .output = run_job_(*job)});
   }
 }
 

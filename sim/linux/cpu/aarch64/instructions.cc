@@ -50,9 +50,8 @@ bool IsMemoryIncrement(Slice) { return false; }
 // Here, libstdc++ asks the kernel anyway.
 std::span<const std::uint64_t> GetrandomStubCode() { return {}; }
 
-Emulator::Kind Emulator::Execute(Slice code,
-                                 absl::FunctionRef<Nanos()> read_clock,
-                                 Registers* registers) {
+InstructionEmulator::Kind InstructionEmulator::Execute(
+    Slice code, absl::FunctionRef<Nanos()> read_clock, Registers* registers) {
   // mrs, with the number of the target register in the lowest bits.
   constexpr CodeUnit kTarget = 0x1f;
   constexpr CodeUnit kReadFrequency = 0xd53b'e000;       // CNTFRQ_EL0
@@ -71,7 +70,7 @@ Emulator::Kind Emulator::Execute(Slice code,
     r.regs[target] = std::uint64_t(value);
   }
   r.pc += sizeof instruction;
-  return is_clock ? Kind::kClock : Kind::kCpuIdentification;
+  return is_clock ? Kind::kClockRead : Kind::kCpuIdentification;
 }
 
 }  // namespace wringer::sim::guest::cpu

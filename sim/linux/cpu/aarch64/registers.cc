@@ -48,7 +48,7 @@ std::uint64_t Registers::sp() const { return raw_.general.sp; }
 void Registers::set_pc(std::uint64_t address) { raw_.general.pc = address; }
 bool Registers::Is64Bit() const { return raw_.is_64_bit; }
 
-long Registers::call() const { return raw_.call; }
+long Registers::syscall_number() const { return raw_.call; }
 void Registers::SetSyscall(long number) { raw_.call = int(number); }
 void Registers::SetResult(std::int64_t result) {
   raw_.general.regs[0] = std::uint64_t(result);
