@@ -10,6 +10,7 @@ it, not ctest.
 import concurrent.futures
 import os
 import pathlib
+import platform
 import subprocess
 import tempfile
 
@@ -55,11 +56,17 @@ def complaint(root, precompiled, header):
     return done.stderr[-2000:] if done.returncode != 0 else None
 
 
+def is_for_another_cpu(path):
+    """sim/linux/cpu has a directory per CPU, whose files need that CPU's system headers."""
+    return path.parent.parent.name == "cpu" and path.parent.name != platform.machine()
+
+
 def main():
     root = lint_util.parse_root(__doc__).root
     findings = lint_util.Findings(root)
     headers = [path.relative_to(root) for room in ("engine", "sim", "reports")
-               for path in sorted((root / room).rglob("*.h"))]
+               for path in sorted((root / room).rglob("*.h"))
+               if not is_for_another_cpu(path)]
     with (tempfile.TemporaryDirectory() as folder,
           concurrent.futures.ThreadPoolExecutor(os.cpu_count()) as pool):
         theirs = precompile(root, folder)

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "engine/base/types.h"
+#include "sim/world/core/event.h"
 
 namespace wringer::sim {
 
