@@ -28,7 +28,7 @@ class Workload {
  public:
   explicit Workload(std::size_t pending)
       : pending_(pending),
-        random_(1, Purpose("bench.peer")),
+        random_(1, PurposeId("bench.peer")),
         watch_(2 * pending + 1000, 100'000, 7) {}
 
   void Hold() {

@@ -24,7 +24,7 @@ class Workload {
   Workload(std::string name, std::size_t pending, std::uint64_t batch)
       : name_(std::move(name)),
         pending_(pending),
-        random_(1, Purpose("bench.peer")),
+        random_(1, PurposeId("bench.peer")),
         watch_(2 * pending + 1000, batch, 5) {}
 
   void Hold(s4u::Host* host) {
