@@ -59,7 +59,7 @@ TEST(WallClockLimit, EndlessEventTerminatesTheProcess) {
         scenario.run.limits.wall = -10 * kSecond;
         RunOptions run;
         StartWallLimit(scenario, &run);
-        for (volatile int turns = 0;;) turns = turns + 1;
+        for (volatile unsigned turns = 0;;) turns = turns + 1;
       },
       testing::ExitedWithCode(kInconclusive), "an event hangs");
 }
