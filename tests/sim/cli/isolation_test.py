@@ -206,14 +206,15 @@ echo WRINGER always false $n: $n; ./a$n -c 'kill -SEGV $$'; """ + IDLE
 
 class Memory(WithCanary):
     def test_worker_memory_limit_includes_guest_processes_and_their_files(self):
+        # The worker itself must stay below the limit. Under ASan it needs more than 150 MiB.
         busy = "while :; do :; done"
-        for name, run in (("process", "exec python3 -S -c 'x = b\"a\" * (200 << 20)\nwhile True: pass'"),
-                          ("memfd", "exec python3 -S -c 'import os; os.posix_fallocate(os.memfd_create(\"x\"), 0, 200 << 20)\nwhile True: pass'"),
-                          ("file", "dd if=/dev/zero of=/tmp/large bs=20M count=10; " + busy)):
+        for name, run in (("process", "exec python3 -S -c 'x = b\"a\" * (600 << 20)\nwhile True: pass'"),
+                          ("memfd", "exec python3 -S -c 'import os; os.posix_fallocate(os.memfd_create(\"x\"), 0, 600 << 20)\nwhile True: pass'"),
+                          ("file", "dd if=/dev/zero of=/tmp/large bs=20M count=30; " + busy)):
             with self.subTest(name):
                 scenario = self.write("s.toml", HEAD + guests("small", run=IDLE) + guests("large", run=run) + CHECK)
-                self.assertIn("memory limit of 150 MiB; large used", self.call(
-                    1, "sweep", scenario, "--seeds", "1..1", "-j", "1", "--worker-memory", "150MiB", "--out", self.results))
+                self.assertIn("memory limit of 500 MiB; large used", self.call(
+                    1, "sweep", scenario, "--seeds", "1..1", "-j", "1", "--worker-memory", "500MiB", "--out", self.results))
 
 
 if __name__ == "__main__":
