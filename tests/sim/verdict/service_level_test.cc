@@ -204,8 +204,9 @@ TEST_F(ServiceLevelTest, OutageReportListsErrorsAndRequiredNodes) {
   const OpIndex refused = s_.Put("x", 9000, 9500);
   s_[refused].outcome = reports::Outcome::kFail;
   s_[refused].error = s_.history.InternName("no space");
-  EXPECT_EQ(facts(),
-            "Between 8 s and 10 s, 1 of 2 calls did not succeed: no space (1).");
+  EXPECT_EQ(
+      facts(),
+      "Between 8 s and 10 s, 1 of 2 calls did not succeed: no space (1).");
   AddFault(FaultKind::kCrash, NodeId(3), "n3");
   EXPECT_NE(facts().find("wait for every replica"), std::string::npos);
 }
