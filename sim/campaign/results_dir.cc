@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
 #include "sim/campaign/record_log.h"
@@ -51,6 +52,21 @@ bool IsDated(const std::string& name) {
     if (!fits) return false;
   }
   return true;
+}
+
+// The highest N of the directories `root`/`stem`-N; 0 if there is none.
+std::uint64_t HighestNumber(const std::string& root, const std::string& stem) {
+  std::uint32_t highest = 0;
+  for (const std::string& path : ListResults(root)) {
+    const std::string name = fs::path(path).filename().string();
+    Slice suffix = name;
+    std::uint32_t number = 0;
+    if (absl::ConsumePrefix(&suffix, stem + "-") &&
+        absl::SimpleAtoi(suffix, &number)) {
+      highest = std::max(highest, number);
+    }
+  }
+  return highest;
 }
 
 // Replaces the link atomically: readers see the old target or the new one.
@@ -125,20 +141,23 @@ absl::StatusOr<std::string> MakeDatedDirectory(const std::string& root,
   std::replace_if(
       stem.begin(), stem.end(), [](char c) { return c == '/' || c == '+'; },
       '-');
-  // Two campaigns may start in the same second.
-  for (int i = 1; i <= 100; ++i) {
-    const std::string name = i == 1 ? stem : absl::StrCat(stem, "-", i);
+  // Campaigns that start in the same second are numbered. Their names must sort
+  // by age, so the numbers are padded, and that of a removed one is not reused.
+  for (std::uint64_t number = HighestNumber(root, stem) + 1;; ++number) {
+    const std::string name =
+        number == 1
+            ? stem
+            : absl::StrCat(stem, "-", absl::Dec(number, absl::kZeroPad3));
     const fs::path path = fs::path(root) / name;
     if (fs::create_directory(path, error)) {
       WR_RETURN_IF_ERROR(UpdateLatestLink(root, name));
       return path.string();
     }
-    if (error) break;
+    if (error) {
+      return absl::UnavailableError(absl::StrCat(
+          "cannot create a directory below \"", root, "\": ", error.message()));
+    }
   }
-  return absl::UnavailableError(
-      absl::StrCat("cannot create a directory below \"", root, "\": ",
-                   error ? error.message()
-                         : "too many directories with the same timestamp"));
 }
 
 absl::StatusOr<ResultsDir> ResultsDir::Create(const std::string& root,

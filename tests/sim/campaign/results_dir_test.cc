@@ -73,6 +73,20 @@ TEST(ResultsDir, PruningKeepsNewestAndUnrelatedDirectories) {
   EXPECT_TRUE(fs::exists(scratch.path("my-notes")));
 }
 
+TEST(ResultsDir, PruningKeepsTheNewestOfManySweepsInOneSecond) {
+  const Scratch scratch;
+  constexpr std::size_t kKeep = 20;
+  std::vector<std::string> newest_first;
+  for (int sweep = 1; sweep <= 120; ++sweep) {
+    const auto path = MakeDatedDirectory(scratch.path(), "sweep-a");
+    ASSERT_TRUE(path.ok()) << path.status();
+    newest_first.insert(newest_first.begin(), *path);
+    if (newest_first.size() > kKeep) newest_first.pop_back();
+    PruneResults(scratch.path(), "sweep", kKeep);
+    ASSERT_EQ(ListResults(scratch.path()), newest_first) << "sweep " << sweep;
+  }
+}
+
 TEST(ResultsDir, PruningKeepsUnreportedFailuresAndUserFiles) {
   const Scratch scratch;
   const fs::path killed = scratch.path("2026-01-01-000000-sweep-a");
