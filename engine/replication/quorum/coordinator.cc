@@ -289,6 +289,27 @@ void QuorumReplicator::StartWritePhase(std::uint64_t id, std::size_t required,
       Send(owner, WriteRequest{id, op.command.key, op.value}, {}, ready);
     }
   }
+  if (CountsHints(op)) StoreHintsForSilentOwners(id, op, ready);
+}
+
+// If the other owners suffice, the write waits for them: their copies can be
+// read, and a hint cannot.
+void QuorumReplicator::StoreHintsForSilentOwners(std::uint64_t id,
+                                                 Operation& op, Ready& ready) {
+  const bool everywhere = op.write_level.kind == WriteLevelKind::kAll;
+  std::vector<NodeId> silent;
+  std::size_t others = 0;
+  for (const NodeId owner : op.owners) {
+    if (!everywhere && !CountsTowardQuorum(owner)) continue;
+    if (silent_owners_.contains(owner)) {
+      silent.push_back(owner);
+    } else {
+      ++others;
+    }
+  }
+  if (others >= op.required_responses) return;
+  silent.resize(std::min(silent.size(), op.required_responses - others));
+  StoreHints(id, op, silent, ready);
 }
 
 // Hints count only if the options or the write level allow it (rule 6).
@@ -395,10 +416,11 @@ void QuorumReplicator::Respond(std::uint64_t id, Ready& ready) {
 }
 
 void QuorumReplicator::StoreHints(std::uint64_t id, Operation& op,
+                                  const std::vector<NodeId>& owners,
                                   Ready& ready) {
   if (!quorum_options_.hints || op.is_read) return;
   const bool needed = op.phase != Operation::Phase::kDone && CountsHints(op);
-  for (NodeId owner : op.owners) {
+  for (NodeId owner : owners) {
     const bool has = op.acked_owners.contains(owner) ||
                      op.hinted_owners.contains(owner) ||
                      op.hint_pending.contains(owner) || owner == options_.self;
@@ -435,10 +457,15 @@ void QuorumReplicator::ExpireOperations(Ready& ready) {
     Operation& op = operations_.at(id);
     WR_CHECK(op.deadline <= now_.monotonic);
     const bool storing = !op.is_read && op.value.version.time != 0;
-    if (storing && op.hinted_owners.empty() && op.hint_pending.empty()) {
-      StoreHints(id, op, ready);
+    if (storing && !op.deadline_extended) {
+      for (const NodeId owner : op.owners) {
+        if (owner != options_.self && !op.acked_owners.contains(owner))
+          silent_owners_.insert(owner);
+      }
+      StoreHints(id, op, op.owners, ready);
       // Hints may still complete the write, so extend the deadline.
       if (op.phase != Operation::Phase::kDone && !op.hint_pending.empty()) {
+        op.deadline_extended = true;
         SetDeadline(id, &op);
         continue;
       }

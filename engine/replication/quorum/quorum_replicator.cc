@@ -156,6 +156,7 @@ void QuorumReplicator::OnReceive(const Receive& receive, Ready& ready) {
   const bool member =
       std::binary_search(members.begin(), members.end(), receive.from);
   if (!member || receive.from == options_.self) return;
+  silent_owners_.erase(receive.from);
   struct Dispatch {
     QuorumReplicator& self;
     NodeId from;

@@ -18,7 +18,9 @@
 //  6. A hint keeps a version for an owner that did not respond. It counts
 //     toward W only with the option `sloppy`, or if the write level is `any`.
 //     An owner that has many hints and has taken none for `hint_ttl` gets only
-//     the hints that a write needs to reach W.
+//     the hints that a write needs to reach W. Hints are stored at the write's
+//     deadline, or at once if it cannot reach W without owners that have been
+//     silent since an earlier deadline (Dynamo, section 4.8.3).
 //  7. A node that has lost its disk, or runs on an old copy of its disk (such
 //     as a backup), answers no reads as an owner until it has read everything
 //     back from enough other nodes (a rebuild). If one of those nodes also has
@@ -133,6 +135,7 @@ class QuorumReplicator : public Replicator {
     std::set<NodeId> acked_owners;   // owners that hold `value` durably
     std::set<NodeId> hinted_owners;  // owners for whom a durable hint is kept
     std::set<NodeId> hint_pending;   // owners whose hint is being written
+    bool deadline_extended = false;  // to wait for hints
     std::set<NodeId> wiped_owners;   // owners whose copy may be lost (rule 7)
     // Number of responses that this phase waits for.
     std::size_t required_responses = 0;
@@ -244,7 +247,9 @@ class QuorumReplicator : public Replicator {
   void Respond(std::uint64_t id, Ready& ready);
   void SetDeadline(std::uint64_t id, Operation* op);
   void ExpireOperations(Ready& ready);
-  void StoreHints(std::uint64_t id, Operation& op, Ready& ready);
+  void StoreHints(std::uint64_t id, Operation& op,
+                  const std::vector<NodeId>& owners, Ready& ready);
+  void StoreHintsForSilentOwners(std::uint64_t id, Operation& op, Ready& ready);
 
   // clock.cc: the hybrid logical clock.
   // The time for the next version, or 0 if the durable bound must be raised
@@ -360,6 +365,8 @@ class QuorumReplicator : public Replicator {
   std::set<std::pair<Nanos, std::uint64_t>> deadlines_;  // of all operations
   // The latest operations that timed out, with the time of their last request.
   std::map<std::uint64_t, Nanos> timed_out_ops_;
+  // Owners that missed the deadline of a write and have sent nothing since.
+  std::set<NodeId> silent_owners_;
   std::uint64_t next_store_op_ = 0;
   std::map<StoreOpId, StoreWork> pending_store_work_;
   // Hints that were sent to their owner, by the id of the WriteRequest.
