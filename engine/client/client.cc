@@ -699,9 +699,9 @@ void Client::RetryAfterRefusal(Requests::iterator it, NodeId from,
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
   const bool cannot_serve =
-      outcome == Outcome::kNotLeader || outcome == Outcome::kUnavailable;
-  if (cannot_serve && !HasAttemptsLeft(request) &&
-      router_.AnyNodeMayServe(request.operation)) {
+      outcome == Outcome::kUnavailable ||
+      (outcome == Outcome::kNotLeader && !HasAttemptsLeft(request));
+  if (cannot_serve && router_.AnyNodeMayServe(request.operation)) {
     router_.OnReadFailed(from, env_->clock->Monotonic());
   }
   // The search follows each hint only once, so the attempts stay limited.

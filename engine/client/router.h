@@ -42,9 +42,10 @@ class Router {
   // Otherwise two stale nodes would trap a client that makes few attempts.
   NodeSearch BeginSearch(const Operation& operation, NodeId first) const;
   void OnGaveUp(const Operation& operation, const NodeSearch& search);
-  // A read that any node may answer has failed, because `node` refused its last
-  // attempt. The node may have halted or left the group, so it is avoided for a
-  // while. Otherwise a client without retries would fail there for ever.
+  // `node` is unavailable for a read that any node may answer, or has refused
+  // its last attempt. It may be cut off, have halted or have left the group, so
+  // it is avoided for a while. Otherwise a client with few retries would spend
+  // them on the same nodes for ever.
   void OnReadFailed(NodeId node, Nanos now) { AvoidNode(node, now); }
   // A node has refused a read that any node may answer, and knows no leader; it
   // may have left the group. Returns this client's own guess of the leader,

@@ -645,6 +645,24 @@ TEST_F(ClientTest, LocalReadsAvoidAnUnresponsiveHomeNodeUntilItResponds) {
   EXPECT_EQ(read(3).to, NodeId{2});
 }
 
+TEST_F(ClientTest, LocalReadsAvoidAnUnavailableNodeEvenIfTheRetrySucceeds) {
+  options_.read_routing = ReadRouting::kHomeNode;
+  Start();
+  Operation get;
+  get.op = OpId{1};
+  get.kind = OpKind::kGet;
+  get.read_level = {wire::ReadLevelKind::kLocal, 0};
+  client_->Submit(get);
+  const Sent first = Take();
+  EXPECT_EQ(first.to, NodeId{2});
+  Answer(first, Outcome::kUnavailable);
+  Wait(options_.backoff_min);
+  Answer(Take());
+  get.op = OpId{2};
+  client_->Submit(get);
+  EXPECT_EQ(Take().to, NodeId{3});
+}
+
 TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
   options_.read_routing = ReadRouting::kHomeNode;
   options_.max_attempts = 1;
