@@ -11,6 +11,19 @@
 #include "sim/systems/kv/scenario/kv_spec.h"
 
 namespace wringer::sim {
+namespace {
+
+bool MayHang(const ResolvedFault* fault) {
+  return InfoOf(fault->pinned.kind).resulting_state == NodeState::kMayHang;
+}
+
+}  // namespace
+
+void DesignRequirement::GroupWaivers::Add(const GroupWaivers& other) {
+  if (!writes) writes = other.writes;
+  if (!reads) reads = other.reads;
+  if (!transactions) transactions = other.transactions;
+}
 
 std::optional<Waiver> DesignRequirement::CommonWaiver(
     const FaultState& faults) const {
@@ -21,7 +34,7 @@ std::optional<Waiver> DesignRequirement::CommonWaiver(
 }
 
 ImpairedNodes DesignRequirement::ImpairedNodesOf(
-    const client::GroupNodes& group) const {
+    const client::GroupNodes& group, LeaderHang hang) const {
   std::vector<NodeId> servers;
   std::set<NodeId> down;
   NodeId leader;
@@ -47,7 +60,18 @@ ImpairedNodes DesignRequirement::ImpairedNodesOf(
       }
     }
   }
-  return FindImpairedNodes(servers, down, leader, driver_->ActiveFaults());
+  std::vector<const ResolvedFault*> faults = driver_->ActiveFaults();
+  if (hang == LeaderHang::kHarmless) {
+    for (const ResolvedFault* fault : faults) {
+      if (!MayHang(fault)) continue;
+      for (const NodeId node : fault->nodes) {
+        if (node != leader && absl::c_linear_search(servers, node))
+          down.insert(node);
+      }
+    }
+    std::erase_if(faults, MayHang);
+  }
+  return FindImpairedNodes(servers, down, leader, faults);
 }
 
 auto DesignRequirement::WaiversOf(const client::GroupNodes& group,
@@ -118,23 +142,23 @@ ServiceRequirement DesignRequirement::RequirementUnder(
   }
   std::map<GroupId, GroupWaivers> groups;
   std::set<NodeId> silent;
-  bool stalls = false;
+  const bool hangs = absl::c_any_of(driver_->ActiveFaults(), MayHang);
+  bool stalls = hangs;
   const std::optional<Waiver> common = CommonWaiver(faults);
   // For the requests that may touch every group.
   std::optional<Waiver> any = common;
   std::optional<Waiver> transactions = common;
   for (const client::GroupNodes& group : cluster_->all_groups()) {
-    const ImpairedNodes trouble = ImpairedNodesOf(group);
+    const ImpairedNodes trouble = ImpairedNodesOf(group, LeaderHang::kStopsIt);
     stalls |= !trouble.gray_nodes.empty();
     silent.insert(trouble.nodes.begin(), trouble.nodes.end());
-    const GroupWaivers own = WaiversOf(group, trouble);
+    GroupWaivers own = WaiversOf(group, trouble);
+    if (hangs)
+      own.Add(WaiversOf(group, ImpairedNodesOf(group, LeaderHang::kHarmless)));
     groups[group.group] = {
         own.writes ? own.writes : common, own.reads ? own.reads : common, {}};
     if (own.reads) any = own.reads;
     if (own.transactions) transactions = own.transactions;
-  }
-  for (const ResolvedFault* fault : driver_->ActiveFaults()) {
-    stalls |= InfoOf(fault->pinned.kind).resulting_state == NodeState::kMayHang;
   }
   // A shard is frozen while it moves, and clients need the directory.
   const bool moves = cluster_->HasPendingShardChange() &&

@@ -35,11 +35,20 @@ class DesignRequirement {
     std::optional<Waiver> writes;
     std::optional<Waiver> reads;
     std::optional<Waiver> transactions;  // which read at the level "strong"
+
+    // Takes the waivers of `other` for the requests that have none.
+    void Add(const GroupWaivers& other);
   };
+
+  // A hang may block no call, or only background work. A leader is then not
+  // replaced, and may wait for nodes that a new leader would leave out. So
+  // service is required only if the design can give it in both cases.
+  enum class LeaderHang : std::uint8_t { kStopsIt, kHarmless };
 
   // Applies to all groups.
   std::optional<Waiver> CommonWaiver(const FaultState& faults) const;
-  ImpairedNodes ImpairedNodesOf(const client::GroupNodes& group) const;
+  ImpairedNodes ImpairedNodesOf(const client::GroupNodes& group,
+                                LeaderHang hang) const;
   GroupWaivers WaiversOf(const client::GroupNodes& group,
                          const ImpairedNodes& trouble) const;
   // True if a fault is on a link between the leaders of two groups.
