@@ -210,7 +210,13 @@ class Explain(Cli):
                 self.assertIn(text, " ".join(done.stdout.split()))
 
     def test_messages_lost_on_one_link_are_summarized_in_one_line(self):
-        done = self.explain("scenarios/gallery/hint-loss.toml")
+        # n1 is cut off and waits with the first write, while it sends a second one.
+        # Clients 2 and 5 use n1, and client 1 uses n3.
+        done = self.explain(
+            "scenarios/gallery/sloppy-quorum-anomaly.toml", "--set", "workload.clients=5", "--set",
+            'workload.script=[{ id = 1, client = 2, at = "2100ms", do = "put", key = 0 },'
+            '{ id = 2, client = 5, at = "2200ms", do = "put", key = 1 },'
+            '{ id = 3, client = 1, at = "3s", do = "get", key = 0 }]')
         steps = done.stdout.split("Related messages and disk operations\n")[1]
         self.assertLess(steps.count("\n"), 25, steps)
         self.assertRegex(steps, r"n2 +never receives m#\d+ from n1 and \d+ more, "
