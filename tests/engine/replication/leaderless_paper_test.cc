@@ -285,6 +285,46 @@ TEST_F(LeaderlessTest, ScansForHintsOnlyIfSomeMayExist) {
   EXPECT_EQ(HintScans(kHintReplay).size(), 1u);
 }
 
+// Quorums are sloppy, and n2 and n3 have missed the deadline of a write.
+class SilentOwners : public LeaderlessTest {
+ protected:
+  void SetUp() override {
+    ReplicationOptions options;
+    options.quorum.sloppy = true;
+    Boot(VersionScheme::kLastWriterWins, RepairRule::kNone, options);
+    ASSERT_EQ(EarlyHints(wire::WriteLevelKind::kQuorum).size(), 0u);
+    now_ += options.quorum.request_timeout;
+    ASSERT_EQ(Give(Timer{0}).merges.size(), 2u);
+  }
+  // The owners for whom a new write stores a hint before its deadline.
+  std::vector<NodeId> EarlyHints(wire::WriteLevelKind level) {
+    Submit write = Write();
+    write.request.write_level = {level, 0};
+    Ready asked = Give(write);
+    if (asked.merges.empty()) {  // the write waits for the bound of the clock
+      asked = Give(Durable{.log = {}, .meta = asked.meta->version});
+    }
+    std::vector<NodeId> owners;
+    for (const Merge& merge : asked.merges) {
+      if (merge.space == StoreSpace::kHint) owners.push_back(merge.owner);
+    }
+    return owners;
+  }
+};
+
+TEST_F(SilentOwners, WriteStoresAtOnceOnlyTheHintsThatItNeeds) {
+  EXPECT_EQ(EarlyHints(wire::WriteLevelKind::kLocal).size(), 0u);
+  EXPECT_EQ(EarlyHints(wire::WriteLevelKind::kQuorum).size(), 1u);
+  EXPECT_EQ(EarlyHints(wire::WriteLevelKind::kAll).size(), 2u);
+}
+
+TEST_F(SilentOwners, WriteWaitsAgainForAnOwnerThatHasSentAMessage) {
+  Hear(2, ReadRequest{1, "k"});
+  EXPECT_EQ(EarlyHints(wire::WriteLevelKind::kQuorum).size(), 0u);
+  EXPECT_EQ(EarlyHints(wire::WriteLevelKind::kAll),
+            std::vector<NodeId>{NodeId{3}});
+}
+
 // n1 has more than one page of hints for n2, and has sent the first page.
 class HintedHandoff : public LeaderlessTest {
  protected:
