@@ -4,9 +4,9 @@
 
 The program for a client connects, sets and gets, pipelines, runs a transaction,
 iterates over keys, and expects errors. That for a web framework uses its cache
-and its sessions. All are Debian packages, except ioredis and the session store of
-Express: npm downloads what clients/package-lock.json names, so only .ci/run,
-which sets WRINGER_REQUIRE_ALL_TOOLS, tests these.
+and its sessions. All are Debian packages, except the latest clients for Node.js and
+the session store of Express: npm downloads what clients/package-lock.json names, so
+only .ci/run, which sets WRINGER_REQUIRE_ALL_TOOLS, tests these.
 """
 import os
 import pathlib
@@ -42,11 +42,11 @@ class ClientsTest(unittest.TestCase):
         self.node = Node(WRINGERD, self.folder + "/node")
         self.addCleanup(self.node.end, signal.SIGKILL)
 
-    def run_client(self, *command, modules="/usr/share/nodejs"):
+    def run_client(self, *command):
         done = subprocess.run(
             [*command, "127.0.0.1", self.node.port], stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, timeout=600, check=False,
-            env={**os.environ, "NODE_PATH": modules})
+            env={**os.environ, "NODE_PATH": "/usr/share/nodejs"})
         self.assertEqual(done.returncode, 0, done.stdout)
 
     @needs("libhiredis-dev")
@@ -81,14 +81,13 @@ class ClientsTest(unittest.TestCase):
 
     @unittest.skipUnless(all_required(),
                          "npm would have to download ioredis: set WRINGER_REQUIRE_ALL_TOOLS=1")
-    def test_ioredis_client_and_express_session_store_work(self):
-        for name in ("package.json", "package-lock.json"):
-            shutil.copy(CLIENTS / name, self.folder)
+    def test_latest_node_clients_and_express_session_store_work(self):
+        # `import` looks for packages only next to the program.
+        shutil.copytree(CLIENTS, self.folder, dirs_exist_ok=True)
         subprocess.run(["npm", "ci", "--silent"], cwd=self.folder, timeout=1200,
                        check=True)
-        for program in ("ioredis.js", "express_sessions.js"):
-            self.run_client("/usr/bin/node", CLIENTS / program,
-                            modules=self.folder + "/node_modules")
+        for program in ("ioredis.js", "node_redis.js", "express_sessions.mjs"):
+            self.run_client("node", f"{self.folder}/{program}")
 
 
 if __name__ == "__main__":
