@@ -1,5 +1,5 @@
 # Wringer: options, packages, and the folders with the targets.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(wringer VERSION 0.4.0 LANGUAGES CXX C)
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/scripts/cmake)
@@ -33,6 +33,7 @@ else()
   if(absl_VERSION AND absl_VERSION VERSION_LESS 20220623)
     message(FATAL_ERROR "Wringer needs Abseil 20220623 or later, not ${absl_VERSION}.")
   endif()
+  include(abseil/patch)
   wringer_link_statically(absl)
   find_package(tomlplusplus 3.3 REQUIRED)
   find_package(CLI11 2.1 REQUIRED)
@@ -49,7 +50,7 @@ else()
   wringer_link_statically(ZLIB)
   find_package(OpenSSL 3 REQUIRED)
   find_package(SQLite3 3.40 REQUIRED)
-  wringer_link_statically(SQLite)
+  wringer_link_statically(SQLite3)
 endif()
 
 add_subdirectory(engine)

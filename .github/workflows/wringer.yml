@@ -53,6 +53,10 @@ jobs:
           fetch-depth: 0
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Install micromamba, which installs the compiler and CMake
+        uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
 
       - name: Compiler cache
         uses: actions/cache@v4

@@ -540,7 +540,7 @@ void Driver::OnRead(replication::Ticket ticket,
   const Outcome outcome = why.ok()                       ? Outcome::kOk
                           : absl::IsInvalidArgument(why) ? Outcome::kUnsupported
                           : absl::IsOutOfRange(why)      ? Outcome::kWrongShard
-                          : absl::IsAborted(why)         ? Outcome::kLocked
+                          : absl::IsAborted(why) ? Outcome::kLocked
                                                  : Outcome::kUnavailable;
   lock_waiters_.OnResponse(*open, outcome);
   if (!open->keys_to_reserve.empty()) ScheduleLockQueue();

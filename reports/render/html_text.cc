@@ -116,7 +116,7 @@ std::string VerdictBadge(const RunReport& r) {
   const bool bad = r.failure.has_value();
   const char* const sign = r.verdict == ReportVerdict::kFail ? "\u2717 "
                            : r.verdict == ReportVerdict::kInconclusive ? "? "
-                           : bad || r.stopped_early                    ? ""
+                           : bad || r.stopped_early ? ""
                                                     : "\u2713 ";
   return Element("span", bad ? "flag fail" : "flag",
                  absl::StrCat(sign, VerdictLabel(r)));

@@ -1,6 +1,7 @@
 # find_package(wringer): the targets wringer::engine_storage, wringer::sim_harness ...
 include(CMakeFindDependencyMacro)
 find_dependency(absl CONFIG)
+include(${CMAKE_CURRENT_LIST_DIR}/abseil/patch.cmake)
 find_dependency(boost_context CONFIG)
 find_dependency(OpenSSL)
 find_dependency(SQLite3)

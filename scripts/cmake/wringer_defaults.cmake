@@ -1,9 +1,9 @@
 # What a build without a preset needs: a check of the versions, and the flags.
 
-# Debian 12 has the oldest compiler that is tested. glibc 2.34 is that of RHEL 9.
-if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12) OR
-   (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 19))
-  message(FATAL_ERROR "Wringer needs g++ 12 or clang 19, or later. ${CMAKE_CXX_COMPILER} "
+# glibc 2.34 is that of RHEL 9.
+if((CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16) OR
+   (CMAKE_CXX_COMPILER_ID STREQUAL Clang AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "Wringer needs g++ 16 or clang 22, or later. ${CMAKE_CXX_COMPILER} "
           "is version ${CMAKE_CXX_COMPILER_VERSION}. scripts/wringer installs a compiler.")
 endif()
 if(NOT WASI)

@@ -17,6 +17,7 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/engine ${PROJECT_SOURCE_DIR}/sim
 set(package ${CMAKE_INSTALL_LIBDIR}/cmake/wringer)
 install(EXPORT wringer NAMESPACE wringer:: FILE wringer-targets.cmake
         DESTINATION ${package})
+install(DIRECTORY ${CMAKE_CURRENT_LIST_DIR}/abseil DESTINATION ${package})
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/wringer-config-version.cmake
                                  COMPATIBILITY SameMinorVersion)
 install(FILES ${CMAKE_CURRENT_LIST_DIR}/wringer-config.cmake

@@ -1,7 +1,10 @@
 # Compiler options of first-party code, carried by one INTERFACE target.
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_C_STANDARD 23)
+# There are no modules. The scan would preprocess each source once more.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 find_program(CCACHE_PROGRAM ccache)
@@ -33,12 +36,12 @@ endif()
 
 # Another compiler has other warnings, which must not stop a user's first build.
 if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES
-   "^(GNU 12|Clang 19)[.]")
+   "^(GNU 16|Clang 22)[.]")
   set(WR_WERROR OFF)
 endif()
 
 add_library(wringer_options INTERFACE)
-target_compile_features(wringer_options INTERFACE cxx_std_20)
+target_compile_features(wringer_options INTERFACE cxx_std_23)
 target_compile_options(
   wringer_options
   INTERFACE
@@ -56,17 +59,13 @@ target_compile_options(
     -Wformat=2 -Wimplicit-fallthrough -Wundef
     $<$<CXX_COMPILER_ID:GNU>:-Wduplicated-cond -Wlogical-op -Wuseless-cast
     -Wsequence-point>
-    # With precompiled headers g++ 12 warns about correct lines of std::string,
-    # which it accepts without them. The other presets keep these warnings.
-    $<$<AND:$<CXX_COMPILER_ID:GNU>,$<BOOL:${WR_PCH}>>:-Wno-array-bounds
-    -Wno-restrict -Wno-stringop-overflow -Wno-stringop-overread>
     # g++ frees memory every now and then, which takes 7 % of its time. It may
     # wait until it has used 512 MiB.
     $<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=524288>
     # Not for g++: its -Wpedantic refuses __int128 without a switch of its own.
     $<$<CXX_COMPILER_ID:Clang>:-Wpedantic -Wunsequenced>
-    # std::stable_sort of libstdc++ 12 calls a deprecated function, and clang 19
-    # reports that. g++ still reports deprecated calls in our own code.
+    # Debian's clang uses Debian's libstdc++, whose std::stable_sort calls a
+    # deprecated function. g++ still reports deprecated calls in our own code.
     $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>
     # In WebAssembly a size has 32 bits. A simulated cluster stays below 4 GiB.
     $<$<BOOL:${WASI}>:-Wno-shorten-64-to-32 -Wno-c++11-narrowing>

@@ -10,9 +10,8 @@ function(wringer_precompiled target name deps)
     return()
   endif()
   get_target_property(options ${target} COMPILE_OPTIONS)
-  # Only g++ 12 accepts a header that was compiled at another optimization level.
-  if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^GNU 12[.]" AND
-     name STREQUAL "wringer_pch" AND WR_RARE_FLAGS AND WR_RARE_FLAGS IN_LIST options)
+  # A compiler rejects a header that was compiled at another optimization level.
+  if(name STREQUAL "wringer_pch" AND WR_RARE_FLAGS AND WR_RARE_FLAGS IN_LIST options)
     set(name wringer_rare_pch)
   endif()
   if(NOT TARGET ${name})
@@ -73,7 +72,7 @@ function(wringer_library name)
   add_library(wringer::${name} ALIAS ${name})
   target_sources(${name} ${scope} FILE_SET HEADERS BASE_DIRS ${PROJECT_SOURCE_DIR}
                                   FILES ${ARG_HEADERS})
-  target_compile_features(${name} ${scope} cxx_std_20)
+  target_compile_features(${name} ${scope} cxx_std_23)
   target_link_libraries(${name} ${scope} ${unit} ${ARG_DEPS})
   if(ARG_PRIVATE_DEPS AND NOT unit)
     target_link_libraries(${name} PRIVATE ${ARG_PRIVATE_DEPS})

@@ -9,13 +9,14 @@
 : "${root:?}"
 exit_tool_failed=5
 conda_env=$root/build/env
+micromamba_help="micromamba is one file, and needs no root: https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
 # PATH without the conda environment, for the programs of the user.
 # shellcheck disable=SC2034 # the calling scripts read it
 user_path=$PATH
 
 # Debian does not put it on PATH; without it sanitizers print addresses and no
 # lines.
-ASAN_SYMBOLIZER_PATH=/usr/lib/llvm-19/bin/llvm-symbolizer
+ASAN_SYMBOLIZER_PATH=/usr/lib/llvm-22/bin/llvm-symbolizer
 export ASAN_SYMBOLIZER_PATH
 
 say() { printf 'wringer: %s\n' "$*" >&2; }
@@ -78,11 +79,17 @@ can_use_apt() {
 
 # Installs what is missing of the named groups. Sets `installed_something`.
 #
-# The group `build` comes from apt if it can, and otherwise from conda-forge. A
-# tree that has the conda environment keeps it. The group `test` is optional,
-# because a test is skipped if its tool is missing. All others need apt.
+# The group `build` comes from apt if it can, and otherwise from conda-forge. So
+# does a compiler or CMake that is too old. A tree that has the conda environment
+# keeps it. The group `test` is optional, because a test is skipped if its tool
+# is missing. All others need apt.
 ensure_packages() {
   installed_something=no
+  ensure_groups "$@"
+  case " $* " in *" build "*) [ -d "$conda_env" ] || use_recent_toolchain ;; esac
+}
+
+ensure_groups() {
   if ! [ -d "$conda_env" ] && apt_is_suitable; then
     # shellcheck disable=SC2046 # package names are words
     missing=$(missing_packages $(packages_of "$@"))
@@ -140,19 +147,66 @@ find_conda() {
   return 1
 }
 
+# The version of a package in conda-packages.txt.
+pinned_version() {
+  sed -n "s/^[a-z]*  *$1=\([^ ]*\).*/\1/p" "$root/scripts/lib/conda-packages.txt"
+}
+
+# install_conda_tool PACKAGE PROGRAM: installs a package of conda-packages.txt into
+# an environment of its own, unless that exists. Sets `prefix` to the environment.
+install_conda_tool() {
+  version=$(pinned_version "$1")
+  prefix=$root/build/tools/$1-$version
+  if [ -x "$prefix/bin/$2" ]; then return 0; fi
+  find_conda || die "this command needs $2 $version or later, or micromamba, mamba or conda to install it." \
+    "$micromamba_help"
+  say "installing $2 $version from conda-forge into ${prefix#"$root"/}"
+  set -- create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$1=$version"
+  may_install "$conda $*"
+  if ! "$conda" "$@" >&2; then
+    rm -rf "$prefix"
+    die "$conda could not create the environment; its messages are above."
+  fi
+}
+
 # use_conda_tool NAME: puts a program of the group `tool` of conda-packages.txt
 # on PATH, unless it is there already.
 use_conda_tool() {
   if command -v "$1" >/dev/null 2>&1; then return 0; fi
-  version=$(sed -n "s/^tool  *$1=\([^ ]*\).*/\1/p" \
-    "$root/scripts/lib/conda-packages.txt")
-  prefix=$root/build/tools/$1-$version
+  install_conda_tool "$1" "$1"
   PATH=$prefix/bin:$PATH
-  if [ -x "$prefix/bin/$1" ]; then return 0; fi
-  find_conda || die "this command needs $1 $version, or micromamba, mamba or conda to install it."
-  set -- create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "$1=$version"
-  may_install "$conda $*"
-  "$conda" "$@" >&2 || die "$conda could not create the environment; its messages are above."
+}
+
+# is_at_least MINIMUM VERSION: compares versions such as 4.4 and 4.10.1.
+is_at_least() { printf '%s\n' "$1" "$2" | sort -C -V; }
+
+gxx_version() { g++ -dumpfullversion 2>/dev/null; }
+cmake_version() { cmake --version 2>/dev/null | sed -n 's/^cmake version //p'; }
+
+# wrap_program NAME [OPTIONS]: puts the program NAME of the environment `prefix` on
+# PATH. The environment's other programs must not hide those of the system.
+wrap_program() {
+  wrapper=$prefix/wrappers/$1
+  text=$(printf '#!/bin/sh\nexec "%s" %s "$@"' "$prefix/bin/$1" "${2:-}")
+  if [ "$text" != "$(cat "$wrapper" 2>/dev/null)" ]; then
+    mkdir -p "$prefix/wrappers"
+    printf '%s\n' "$text" >"$wrapper"
+    chmod +x "$wrapper"
+  fi
+  case $PATH in "$prefix/wrappers":*) ;; *) PATH=$prefix/wrappers:$PATH ;; esac
+}
+
+# Replaces g++ and CMake by those of conda-forge if they are older than their pins.
+use_recent_toolchain() {
+  if ! is_at_least "$(pinned_version gxx)" "$(gxx_version)"; then
+    install_conda_tool gxx g++
+    # The libraries are those of the system, so the C library must be, too.
+    for program in g++ c++ gcc cc; do wrap_program $program --sysroot=/; done
+  fi
+  if ! is_at_least "$(pinned_version cmake)" "$(cmake_version)"; then
+    install_conda_tool cmake cmake
+    for program in cmake ctest; do wrap_program $program; done
+  fi
 }
 
 create_conda_env() {
@@ -163,8 +217,7 @@ create_conda_env() {
   fi
   if ! find_conda; then
     die "the compiler and the libraries need either micromamba, mamba or conda," \
-      "or root on Debian 12, Ubuntu 24.04 or later. micromamba is one file, and needs no root:" \
-      "https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html"
+      "or root on Debian 12, Ubuntu 24.04 or later." "$micromamba_help"
   fi
   set -- create --yes --prefix "$conda_env" --override-channels --channel conda-forge "$@"
   may_install "$conda $*"
@@ -227,6 +280,12 @@ configure() {
     say "${dir#"$root"/} was made for another checkout; starting it afresh"
     rm -rf "$dir"
   fi
+  # If the compiler changes, CMake drops its cache, and with it the preset.
+  compiler="$(command -v g++) $(gxx_version)" || :
+  if [ -e "$stamp" ] && [ "$compiler" != "$(cat "$stamp")" ]; then
+    say "${dir#"$root"/} was made with another compiler; starting it afresh"
+    rm -rf "$dir"
+  fi
   # shellcheck disable=SC3013 # -nt is in POSIX since 2024
   if [ -e "$stamp" ] && [ -e "$dir/build.ninja" ] &&
     [ "$installed_something" = no ] &&
@@ -244,7 +303,7 @@ configure() {
     die "cmake could not configure preset $preset; its output is above and in" \
       "${dir#"$root"/}/configure.log"
   fi
-  touch "$stamp"
+  echo "$compiler" >"$stamp"
 }
 
 # How many compilers to run at once: one for each core, but at most one for
@@ -274,6 +333,11 @@ build_targets() {
     die "the build failed; the compiler's messages are above." \
       "To try again by hand: ninja -C ${dir#"$root"/} $*"
   fi
+}
+
+# True if npm is installed, with the Node.js that our package.json files require.
+has_node() {
+  command -v npm >/dev/null 2>&1 && is_at_least v26 "$(node --version)"
 }
 
 # npm_packages FOLDER: installs what its lock file names, if that changed since.

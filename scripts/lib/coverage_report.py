@@ -78,7 +78,7 @@ def file_table(counts):
 def function_table(functions):
     yield f"  lines  largest of the {len(functions)} unreached functions"
     for function in functions[:SHOWN_FUNCTIONS]:
-        name = output_of("llvm-cxxfilt-19", "--no-params", function.name).strip()
+        name = output_of("llvm-cxxfilt-22", "--no-params", function.name).strip()
         name = name.replace("(anonymous namespace)::", "").removeprefix("wringer::")
         yield f"{function.last - function.first + 1:7}  {function.path}:{function.first}  {name}"
 
@@ -88,17 +88,17 @@ def main(root, build):
     if not profiles:
         sys.exit(f"{build}/profiles is empty: no instrumented program has run")
     merged, report = build / "merged.profdata", build / "report"
-    output_of("llvm-profdata-19", "merge", "--sparse", "-o", merged, *profiles)
+    output_of("llvm-profdata-22", "merge", "--sparse", "-o", merged, *profiles)
     # The programs name their sources relative to the top of the tree.
     inputs = [f"--instr-profile={merged}", f"--compilation-dir={root}",
               *(f"--object={program}" for program in programs_of(build)),
               "--sources", *(root / name for name in MEASURED)]
-    data = json.loads(output_of("llvm-cov-19", "export", "--skip-expansions", *inputs))["data"][0]
+    data = json.loads(output_of("llvm-cov-22", "export", "--skip-expansions", *inputs))["data"][0]
     counts = line_counts(root, data)
     if not counts:
         sys.exit(f"the programs in {build} have no coverage data for {root}")
     shutil.rmtree(report, ignore_errors=True)
-    output_of("llvm-cov-19", "show", "--show-instantiations=false", f"--output-dir={report}/lines", *inputs)
+    output_of("llvm-cov-22", "show", "--show-instantiations=false", f"--output-dir={report}/lines", *inputs)
     tables = directory_table(counts), file_table(counts), function_table(unreached_functions(root, data))
     text = "\n\n".join("\n".join(table) for table in tables)
     (report / "summary.txt").write_text(text + "\n", encoding="utf-8")

@@ -44,7 +44,7 @@ set(simulator ${PROJECT_BINARY_DIR}/simulator.wasm)
 add_custom_command(
   OUTPUT ${simulator}
   COMMAND python3 ${PROJECT_SOURCE_DIR}/scripts/cmake/wasi/functions_that_never_wait.py
-          llvm-nm-19 $<TARGET_FILE:playground_program> ${never_wait} ${archives} ${system}
+          llvm-nm-22 $<TARGET_FILE:playground_program> ${never_wait} ${archives} ${system}
   COMMAND
     wasm-opt $<TARGET_FILE:playground_program> -o ${simulator} --enable-bulk-memory
     --enable-sign-ext --enable-mutable-globals --enable-nontrapping-float-to-int

@@ -19,7 +19,7 @@ wringer_benchmark(transaction_bench SOURCES transaction_bench.cc
 
 # wringer_gate(NAME BINARY WORKLOAD PENDING LIMIT [FEW MANY]): a ctest of label
 # bench-gate; FEW and MANY operations are the two sizes (instructions.sh).
-# The limits are for g++ 12 -O2, the preset release; PENDING is a size.
+# The limits are for g++ 16 -O2, the preset release; PENDING is a size.
 function(wringer_gate name binary workload pending limit)
   add_test(NAME gate_${name} CONFIGURATIONS bench
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/instructions.sh ${limit}

@@ -1,6 +1,6 @@
-"""All C++ files are formatted by clang-format 19 (.clang-format: Google).
+"""All C++ files are formatted by clang-format 22 (.clang-format: Google).
 
-Without clang-format-19 it says so and is skipped, unless
+Without clang-format-22 it says so and is skipped, unless
 WRINGER_REQUIRE_ALL_TOOLS is set, as in .ci/run.
 """
 import concurrent.futures
@@ -8,7 +8,7 @@ import subprocess
 
 import lint_util
 
-TOOL = "clang-format-19"
+TOOL = "clang-format-22"
 BATCH = 24
 
 

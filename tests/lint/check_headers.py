@@ -4,7 +4,7 @@ The release preset compiles several sources as one, which hides a missing
 include, so this looks at the headers themselves. To save time, clang only
 parses them, with the standard library and Abseil in a precompiled header. So
 this finds missing includes of our own headers; the presets that compile each
-source by itself find the others. Needs clang-19, so the nightly checks call
+source by itself find the others. Needs clang-22, so the nightly checks call
 it, not ctest.
 """
 import concurrent.futures
@@ -16,8 +16,8 @@ import tempfile
 
 import lint_util
 
-COMPILE = ["clang++-19", "-std=c++20", "-fsyntax-only", "-x", "c++", "-I.",
-           "-DWR_MUTANTS_ENABLED=1", "-DTOML_HEADER_ONLY=0",
+COMPILE = ["clang++-22", "-std=c++23", "-fsyntax-only", "-x", "c++", "-I.",
+           "-isystem", "scripts/cmake/abseil", "-DWR_MUTANTS_ENABLED=1", "-DTOML_HEADER_ONLY=0",
            "-DTOML_SHARED_LIB=1"]
 THEIRS = """
 #include <algorithm>

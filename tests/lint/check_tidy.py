@@ -37,7 +37,7 @@ def units_of(build, directories):
 
 
 def diagnostics(build, unit):
-    done = subprocess.run(["clang-tidy-19", "--quiet", "-p", build, unit],
+    done = subprocess.run(["clang-tidy-22", "--quiet", "-p", build, unit],
                           capture_output=True, text=True, check=False)
     lines = DIAGNOSTIC.findall(done.stdout)
     if done.returncode != 0 and not lines:

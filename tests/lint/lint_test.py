@@ -539,7 +539,7 @@ class Violations(LintTest):
         self.assertIn("no list of violations found", output)
 
 
-@needs("clang-format-19", "clang-format-19")
+@needs("clang-format-22", "clang-format-22")
 class Format(LintTest):
     def test_misformatted_source_is_reported(self):
         self.expect_clean("format")

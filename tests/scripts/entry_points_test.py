@@ -1,7 +1,7 @@
 """scripts/wringer and scripts/test on machines where things are missing.
 
 The machine is a directory that replaces PATH. dpkg-query, apt-get, sudo, id,
-getconf, uname, micromamba, cmake, ninja and ctest are fakes that log how they were called; all other tools
+getconf, uname, micromamba, g++, cmake, ninja and ctest are fakes that log how they were called; all other tools
 are links to the real ones. The scripts are the real ones, copied into a
 checkout of their own.
 """
@@ -18,7 +18,7 @@ import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parent.parent.parent
 REAL_TOOLS = ("sh bash env dirname readlink mkdir tail sed flock touch "
-              "grep rm cat sleep date").split()
+              "grep rm cat sleep date sort chmod").split()
 BOOST = ("libboost-context1.81-dev"
          if "=bookworm" in pathlib.Path("/etc/os-release").read_text()
          else "libboost-context-dev")
@@ -53,14 +53,19 @@ case $1 in -*) ;; *) exec "$@" ;; esac""",
     "getconf": """
 if [ "$1" = GNU_LIBC_VERSION ]; then cat "$STATE/libc"; else echo 2; fi""",
     "uname": "echo Linux x86_64",
-    # Its environment has a cmake of its own.
+    "g++": "",
+    # Its environment has a g++ and a cmake of its own.
     "micromamba": """
-if [ -e "$STATE/conda-breaks" ]; then mkdir -p "$4"; echo "nothing provides gxx"; exit 1; fi
-mkdir -p "$4/bin"
-sed 's/^echo "cmake/echo "conda-cmake/' "${0%/*}/cmake" > "$4/bin/cmake"
-/bin/chmod +x "$4/bin/cmake" """,
+while [ "$1" != --prefix ]; do shift; done
+if [ -e "$STATE/conda-breaks" ]; then mkdir -p "$2"; echo "nothing provides gxx"; exit 1; fi
+mkdir -p "$2/bin"
+for tool in g++ cmake; do
+  sed 's/echo "'$tool'/echo "conda-'$tool/ "${0%/*}/$tool" > "$2/bin/$tool"
+  chmod +x "$2/bin/$tool"
+done""",
     "id": 'cat "$STATE/uid"',
     "cmake": """
+g++ -c test.cc
 if [ -e "$STATE/cmake-breaks" ]; then echo "no such compiler"; exit 1; fi
 while [ $# -gt 0 ]; do case $1 in -B) dir=$2 ;; esac; shift; done
 mkdir -p "$dir"
@@ -88,6 +93,11 @@ fi
 echo "100% tests passed: $*"
 exit 8""",
 }
+# These calls are answered, and not logged.
+VERSION_QUERIES = {
+    "g++": 'case $* in *-dumpfullversion) exec cat "$STATE/g++-version" ;; esac',
+    "cmake": 'case $* in --version) exec sed "s/^/cmake version /" "$STATE/cmake-version" ;; esac',
+}
 
 
 class Machine(unittest.TestCase):
@@ -103,8 +113,8 @@ class Machine(unittest.TestCase):
             (self.bin / tool).symlink_to(shutil.which(tool))
         for name, body in SHIMS.items():
             shim = self.bin / name
-            shim.write_text(f'#!/bin/sh\necho "{name} $*" >> "$STATE/calls"\n'
-                            f"{body}\n")
+            shim.write_text(f'#!/bin/sh\n{VERSION_QUERIES.get(name, "")}\n'
+                            f'echo "{name} $*" >> "$STATE/calls"\n{body}\n')
             shim.chmod(0o755)
         for folder in ("scripts", ".ci"):
             shutil.copytree(SOURCE / folder, self.checkout / folder)
@@ -112,6 +122,11 @@ class Machine(unittest.TestCase):
         self.install()
         self.become_root()
         (self.state / "libc").write_text("glibc 2.36\n")
+        self.set_versions("16.2.0", "4.4.4")
+
+    def set_versions(self, gxx, cmake):
+        (self.state / "g++-version").write_text(gxx + "\n")
+        (self.state / "cmake-version").write_text(cmake + "\n")
 
     def install(self, *packages):
         (self.state / "installed").write_text("\n".join(packages) + "\n")
@@ -237,6 +252,39 @@ class Wringer(Machine):
         self.assertTrue(done.stdout.endswith(": list\n"), done.stdout)
 
 
+class Toolchain(Machine):
+    def test_only_a_compiler_or_cmake_that_is_too_old_is_replaced(self):
+        compilers = {"9.5.0": True, "15.3.0": True, "16.0.1": False, "17.1.0": False}
+        cmakes = {"3.31.6": True, "4.3.4": True, "4.4.0": False, "4.10.1": False}
+        for (gxx, old_gxx), (cmake, old_cmake) in itertools.product(compilers.items(), cmakes.items()):
+            with self.subTest(gxx=gxx, cmake=cmake):
+                self.setUp()
+                self.set_versions(gxx, cmake)
+                self.assertEqual(self.run_script("scripts/wringer"), 3, self.err)
+                self.assertEqual(self.count("micromamba"), old_gxx + old_cmake)
+                self.assertEqual(self.count("conda-g++ --sysroot=/ -c"), old_gxx)
+                self.assertEqual(self.count("conda-cmake"), old_cmake)
+                # The libraries still come from apt, and the user's programs get the user's PATH.
+                self.assertNotIn("conda.cmake", self.calls)
+                self.assertEqual((self.state / "path").read_text(), f"{self.bin}\n")
+                self.assertEqual(self.run_script("scripts/wringer"), 3)
+                self.assertEqual(self.err, "")
+
+    def test_old_compiler_without_conda_is_reported_with_both_remedies(self):
+        self.set_versions("14.2.0", "4.4.4")
+        (self.bin / "micromamba").unlink()
+        self.assertEqual(self.run_script("scripts/wringer"), 5)
+        self.assertIn("needs g++ 16 or later, or micromamba", self.err)
+        self.assertEqual(self.count("cmake"), 0)
+
+    def test_build_directory_of_another_compiler_is_started_afresh(self):
+        self.run_script("scripts/wringer")
+        self.set_versions("17.1.0", "4.4.4")
+        self.assertEqual(self.run_script("scripts/wringer"), 3)
+        self.assertIn("another compiler", self.err)
+        self.assertIn("building wringer", self.err)
+
+
 class Conda(Machine):
     def test_conda_is_used_when_apt_is_unavailable_or_not_permitted(self):
         for has_dpkg, glibc, user, installed in itertools.product(
@@ -298,7 +346,7 @@ class Conda(Machine):
         self.break_tool("sudo")
         self.install(*BUILD)
         self.assertEqual(self.run_script("scripts/checks/fuzz"), 5)
-        self.assertIn("apt-get install --no-install-recommends clang-19", self.err)
+        self.assertIn("apt-get install --no-install-recommends clang-22", self.err)
 
 
 class Test(Machine):
@@ -369,7 +417,7 @@ class Fuzz(Machine):
         self.install(*BUILD)
         self.assertEqual(
             self.run_script("scripts/checks/fuzz", "--seconds", "3", "wal"), 8)
-        self.assertIn("clang-19", self.calls)
+        self.assertIn("clang-22", self.calls)
         self.assertIn(" fuzzers", self.calls)
         self.assertTrue(self.out.endswith("-L fuzz -R wal\n"), self.out)
 
@@ -453,7 +501,7 @@ class Ci(Machine):
 
     def test_pipeline_passes_when_all_steps_succeed(self):
         self.assertEqual(self.run_script(".ci/run"), 0, self.out)
-        self.assertIn("clang-19", self.calls)
+        self.assertIn("clang-22", self.calls)
         self.assertIn("presets looked at", self.out)
         self.assertNotIn("FAILED", self.out)
 

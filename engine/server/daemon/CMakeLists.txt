@@ -55,3 +55,7 @@ target_compile_definitions(engine_daemon PUBLIC WR_VERSION="${PROJECT_VERSION}")
 add_executable(wringerd main.cc)
 target_link_libraries(wringerd PRIVATE wringer_options engine_daemon
                                        CLI11::CLI11)
+# The program is copied to machines whose C++ runtime is older than our compiler.
+if(NOT WR_SANITIZE AND NOT WASI)
+  target_link_options(wringerd PRIVATE -static-libstdc++ -static-libgcc)
+endif()

@@ -19,6 +19,6 @@ wringer_library(
     absl::function_ref
     absl::status
     absl::statusor
-    SQLite::SQLite3
+    SQLite3::SQLite3
   PRIVATE_DEPS
     absl::strings)

@@ -1,15 +1,15 @@
-# The toolchain of the preset `wasm`: clang 19 and WASI, both from Debian
+# The toolchain of the preset `wasm`: clang 22 and WASI, both from Debian
 # (scripts/lib/packages.txt, group `wasm`). Its output needs no generated
 # JavaScript: a browser or Node gives it the few functions of WASI that it
 # calls.
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_LIST_DIR})
 set(CMAKE_SYSTEM_NAME WASI)
 set(CMAKE_SYSTEM_PROCESSOR wasm32)
-set(CMAKE_C_COMPILER clang-19)
-set(CMAKE_CXX_COMPILER clang++-19)
-set(CMAKE_ASM_COMPILER clang-19)
-set(CMAKE_AR /usr/bin/llvm-ar-19 CACHE FILEPATH "")
-set(CMAKE_RANLIB /usr/bin/llvm-ranlib-19 CACHE FILEPATH "")
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_CXX_COMPILER clang++-22)
+set(CMAKE_ASM_COMPILER clang-22)
+set(CMAKE_AR /usr/bin/llvm-ar-22 CACHE FILEPATH "")
+set(CMAKE_RANLIB /usr/bin/llvm-ranlib-22 CACHE FILEPATH "")
 set(CMAKE_C_COMPILER_TARGET wasm32-wasi)
 set(CMAKE_CXX_COMPILER_TARGET wasm32-wasi)
 set(CMAKE_ASM_COMPILER_TARGET wasm32-wasi)

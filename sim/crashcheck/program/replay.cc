@@ -211,7 +211,7 @@ absl::Status Replay::Write(const FileOperation& op, SimFile* file) {
   for (std::size_t at = 0, step = 0; at < op.data.size(); at += step) {
     const std::uint64_t offset = op.offset + at;
     step = op.direct && offset < new_from ? kSectorBytes
-           : by_page                      ? kPageBytes - offset % kPageBytes
+           : by_page ? kPageBytes - offset % kPageBytes
                      : NextPartialSize(new_from, end, offset) - offset;
     WR_RETURN_IF_ERROR(
         file->ReplayWrite(offset, Slice(op.data).substr(at, step), op.direct));

@@ -351,7 +351,7 @@ auto ClientWorkload::ProbeNode(NodeId node, RetryingClient* visitor,
     if (must_serve) served_at_start_[request].insert(node);
     const bool served = served_at_start_[request].contains(node);
     const RetryLimit limit = must_serve ? RequiredRetryLimit(/*any_node=*/false)
-                             : served ? kManyAttempts
+                             : served   ? kManyAttempts
                                         : kFewAttempts;
     const auto failure = visitor->Ping(request, limit);
     if (!failure) {

@@ -5,7 +5,7 @@ add_executable(store_bench EXCLUDE_FROM_ALL store_bench.cc ours.cc peers.cc)
 set_target_properties(store_bench PROPERTIES UNITY_BUILD OFF)
 target_link_libraries(store_bench PRIVATE wringer_options sim_crashcheck
                                           engine_posix engine_storage
-                                          SQLite::SQLite3)
+                                          SQLite3::SQLite3)
 foreach(peer leveldb:leveldb/db.h rocksdb:rocksdb/db.h lmdb:lmdb.h)
   string(REPLACE ":" ";" peer ${peer})
   list(GET peer 0 name)

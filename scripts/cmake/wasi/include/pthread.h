@@ -10,7 +10,6 @@
 #ifdef __cplusplus
 extern "C"
 #endif
-    pthread_t
-    pthread_self(void);
+    pthread_t pthread_self(void);
 
 #endif  // WR_WASI_PTHREAD_H_

@@ -128,7 +128,7 @@ std::vector<Diagnosis> MachineFacts() {
       Fact("machine", absl::StrCat(Pluralize(Cores(), "core"), ", ",
                                    (pages * page) >> 30, " GiB of memory"))};
   facts.push_back(DiagnoseProgramVersion("g++", "g++"));
-  facts.push_back(DiagnoseProgramVersion("clang++", "clang++-19"));
+  facts.push_back(DiagnoseProgramVersion("clang++", "clang++-22"));
   facts.push_back(DiagnoseProgramVersion("cmake", "cmake"));
   facts.push_back(DiagnoseProgramVersion("git", "git"));
   return facts;

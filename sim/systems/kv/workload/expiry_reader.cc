@@ -125,16 +125,17 @@ void ExpiryReader::Query(OpId op, const std::string& key) {
 void ExpiryReader::SendToGroup(OpId op, const ExpiryRead& read) {
   const shard::Table& table = client_->Table();
   const std::string key = shard::RoutingKey(table.placement(), read.key);
-  client::Operation operation =
-      read.path == ReadPath::kRange
-          ? client::ReadOperation(op,
-                                  {.keys = {}, .begin = key, .end = key + '\0'},
-                                  options_.read_level)
-          : client::BatchOperation(
-                op,
-                {.expects = {},
-                 .ops = {{.kind = txn::Op::Kind::kGet, .op = op, .key = key}}},
-                options_.write_level);
+  client::Operation operation;
+  if (read.path == ReadPath::kRange) {
+    operation = client::ReadOperation(
+        op, {.keys = {}, .begin = key, .end = key + '\0'}, options_.read_level);
+  } else {
+    operation = client::BatchOperation(
+        op,
+        {.expects = {},
+         .ops = {{.kind = txn::Op::Kind::kGet, .op = op, .key = key}}},
+        options_.write_level);
+  }
   operation.epoch = table.epoch();
   client_->SubmitTo(table.Find(key).group, std::move(operation));
 }

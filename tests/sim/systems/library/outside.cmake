@@ -1,6 +1,6 @@
 # A user's project with the tutorial's examples. WRINGER_SOURCE: it includes that
 # checkout; otherwise it finds an installed copy.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(mine LANGUAGES CXX C)
 if(WRINGER_SOURCE)
   add_subdirectory(${WRINGER_SOURCE} wringer EXCLUDE_FROM_ALL)
