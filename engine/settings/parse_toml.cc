@@ -45,8 +45,7 @@ std::string FloatText(const toml::node& node) {
   std::ostringstream out;
   out.precision(15);
   out << node.as_floating_point()->get();
-  return out.str().find('.') == std::string::npos ? NodeAsToml(node)
-                                                  : out.str();
+  return out.str().contains('.') ? out.str() : NodeAsToml(node);
 }
 
 DocValue Convert(const toml::node& node, std::uint32_t source);

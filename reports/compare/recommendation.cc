@@ -33,9 +33,8 @@ class NamesByText {
 
 // "a, b and c". Names that have commas themselves are separated by semicolons.
 std::string JoinNames(std::vector<std::string> names) {
-  const bool commas = absl::c_any_of(names, [](const std::string& name) {
-    return name.find(',') != std::string::npos;
-  });
+  const bool commas = absl::c_any_of(
+      names, [](const std::string& name) { return name.contains(','); });
   if (commas || names.size() < 2) return absl::StrJoin(names, "; ");
   const std::string last = std::move(names.back());
   names.pop_back();

@@ -55,7 +55,7 @@ struct Edn {
   // True for a positive integer whose `text` is what EdnText returns.
   bool IsPlainInteger() const {
     return type == Type::kInteger && text[0] >= '1' && text[0] <= '9' &&
-           text.back() != 'N' && text.find('.') == std::string::npos;
+           text.back() != 'N' && !text.contains('.');
   }
   // Value of keyword `name` in this map, or null.
   const Edn* Find(Slice name) const;

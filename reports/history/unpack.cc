@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/slice.h"
 
@@ -75,13 +76,6 @@ absl::StatusOr<std::string> Unzstd(Slice packed, std::size_t most) {
   return text;
 }
 
-// Not inlined, because g++ 12 would then warn of uninitialised bytes in short
-// strings.
-[[gnu::noinline]] bool HasPrefix(Slice text, Slice start) {
-  return text.size() >= start.size() &&
-         std::equal(start.begin(), start.end(), text.begin());
-}
-
 struct UnsupportedFormat {
   Slice start;
   const char* problem;
@@ -112,22 +106,22 @@ bool LooksLikeUtf16(Slice text) {
 
 absl::StatusOr<std::string> UnpackHistory(std::string bytes, std::size_t most) {
   std::string text = std::move(bytes);
-  const bool gzip = HasPrefix(text, "\x1f\x8b");
-  if (gzip || HasPrefix(text, "\x28\xb5\x2f\xfd")) {
+  const bool gzip = absl::StartsWith(text, "\x1f\x8b");
+  if (gzip || absl::StartsWith(text, "\x28\xb5\x2f\xfd")) {
     absl::StatusOr<std::string> unpacked =
         gzip ? Gunzip(text, most) : Unzstd(text, most);
     if (!unpacked.ok()) return unpacked.status();
     text = *std::move(unpacked);
   }
   for (const UnsupportedFormat& foreign : kUnsupportedFormats) {
-    if (HasPrefix(text, foreign.start)) {
+    if (absl::StartsWith(text, foreign.start)) {
       return absl::InvalidArgumentError(foreign.problem);
     }
   }
   if (LooksLikeUtf16(text)) {
     return absl::InvalidArgumentError(kUnsupportedFormats[0].problem);
   }
-  if (HasPrefix(text, "\xef\xbb\xbf")) text.erase(0, 3);
+  if (absl::StartsWith(text, "\xef\xbb\xbf")) text.erase(0, 3);
   return text;
 }
 

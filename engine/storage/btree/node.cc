@@ -1,6 +1,7 @@
 #include "engine/storage/btree/node.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "engine/base/check.h"
 #include "engine/base/coding.h"
@@ -14,7 +15,7 @@ std::uint32_t HeadOf(Slice suffix) {
   std::uint32_t head = 0;
   if (suffix.size() >= 4) [[likely]] {
     std::memcpy(&head, suffix.data(), 4);
-    return __builtin_bswap32(head);
+    return std::byteswap(head);
   }
   for (std::size_t i = 0; i < suffix.size(); ++i) {
     head |= std::uint32_t{static_cast<std::uint8_t>(suffix[i])} << (24 - 8 * i);

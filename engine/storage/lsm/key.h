@@ -40,7 +40,7 @@ inline std::uint64_t KeyPrefixAsInt(Slice bytes) {
   } else if (!bytes.empty()) {
     std::memcpy(&head, bytes.data(), bytes.size());
   }
-  return __builtin_bswap64(head);
+  return std::byteswap(head);
 }
 
 // Compares like memcmp, but is faster on short keys.
@@ -53,7 +53,7 @@ inline int CompareKeys(Slice a, Slice b) {
     std::uint64_t v;
     std::memcpy(&u, x, 8);
     std::memcpy(&v, y, 8);
-    if (u != v) return __builtin_bswap64(u) < __builtin_bswap64(v) ? -1 : 1;
+    if (u != v) return std::byteswap(u) < std::byteswap(v) ? -1 : 1;
   }
   for (; n > 0; --n, ++x, ++y) {
     if (*x != *y) return std::uint8_t(*x) < std::uint8_t(*y) ? -1 : 1;

@@ -17,7 +17,7 @@ constexpr std::size_t kChecksumBytes = 8;
 std::uint32_t LoadBigEndian32(Slice bytes, std::size_t at) {
   std::uint32_t word = 0;
   std::memcpy(&word, bytes.data() + at, sizeof word);
-  return __builtin_bswap32(word);
+  return std::byteswap(word);
 }
 
 void LogChecksum::Add(Slice bytes) {
@@ -29,7 +29,7 @@ void LogChecksum::Add(Slice bytes) {
 
 std::uint32_t LogChecksum::LoadWord(Slice bytes, std::size_t at) const {
   const std::uint32_t word = LoadBigEndian32(bytes, at);
-  return big_endian_ ? word : __builtin_bswap32(word);
+  return big_endian_ ? word : std::byteswap(word);
 }
 
 bool IsPageOfLog(std::uint64_t offset, std::size_t n) {

@@ -49,7 +49,7 @@ struct Site {
   bool is_message() const { return call == kLogCall; }
   bool is_socket() const { return !is_message() && IsSocket(pattern); }
   bool is_file() const { return !is_message() && !is_socket(); }
-  bool is_read() const { return call.find("read") != std::string::npos; }
+  bool is_read() const { return call.contains("read"); }
 };
 
 // "fsync wal/*", or "db: log checkpoint starting" if the service has a name.

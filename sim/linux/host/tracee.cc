@@ -424,7 +424,7 @@ std::string Tracee::ReadBytes(std::uint64_t address, std::size_t n) const {
 
 std::string Tracee::ReadPath(std::uint64_t address) const {
   std::string path = ReadBytes(address, 256);
-  if (path.find('\0') == std::string::npos) path = ReadBytes(address, PATH_MAX);
+  if (!path.contains('\0')) path = ReadBytes(address, PATH_MAX);
   return path.substr(0, path.find('\0'));
 }
 

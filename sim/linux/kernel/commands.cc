@@ -110,7 +110,7 @@ class RecordFile final : public VirtualFile {
 
 std::string FindInPath(const Sandbox& sandbox, const std::string& name,
                        const std::vector<std::string>& environment) {
-  if (name.find('/') != std::string::npos) return name;
+  if (name.contains('/')) return name;
   for (Slice variable : environment) {
     if (!absl::ConsumePrefix(&variable, "PATH=")) continue;
     for (const Slice directory : absl::StrSplit(variable, ':')) {

@@ -189,8 +189,7 @@ std::optional<struct stat> StatAsThread(pid_t thread, int at,
 std::string RealPathInRoot(const std::string& root, const std::string& path,
                            bool follow) {
   // The kernel would take a component only up to a NUL byte.
-  if (path.find('\0') != std::string::npos || !LinkTarget(root).empty())
-    return "";
+  if (path.contains('\0') || !LinkTarget(root).empty()) return "";
   const int file = PathWalk(root, root, 0).Open(path, follow);
   if (file < 0) return "";
   std::string real = LinkTarget(OwnDescriptorPath(file));

@@ -218,8 +218,8 @@ std::optional<Nanos> ParseStartDate(Slice text) {
 
 bool CanPinClients(const Scenario& scenario) {
   const auto& client = ProgramsSpecOf(scenario).client;
-  return client && (client->protocol != "command" ||
-                    client->run.find("{servers}") != std::string::npos);
+  return client &&
+         (client->protocol != "command" || client->run.contains("{servers}"));
 }
 
 bool KnowsLeader(const Scenario& scenario) {
