@@ -16,6 +16,8 @@ foreach(library sim_core sim_net sim_machine sim_disk sim_oracle sim_cluster
                 engine_storage_memory engine_replication_primary_backup
                 engine_replication_raft)
   target_compile_options(${library} PRIVATE -Os)
+  # clang rejects the header, which was compiled with -Oz.
+  set_target_properties(${library} PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endforeach()
 target_link_options(
   playground_program
@@ -38,7 +40,7 @@ foreach(library IN LISTS libraries ITEMS wasi_absl wasi_zlib wasi_zstd)
     list(APPEND archives $<TARGET_FILE:${library}>)
   endif()
 endforeach()
-file(GLOB system ${CMAKE_SYSROOT}/lib/wasm32-wasi/lib*.a)
+file(GLOB system ${CMAKE_SYSROOT}/lib/wasm32-wasip1/lib*.a)
 set(never_wait ${CMAKE_CURRENT_BINARY_DIR}/never_wait.txt)
 set(simulator ${PROJECT_BINARY_DIR}/simulator.wasm)
 add_custom_command(

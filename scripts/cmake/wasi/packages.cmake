@@ -103,7 +103,8 @@ wringer_wasi_library(
   trees.c
   uncompr.c
   zutil.c)
-set_target_properties(wasi_zlib PROPERTIES UNITY_BUILD ON)
+# It has K&R function definitions, which C23 removed.
+set_target_properties(wasi_zlib PROPERTIES UNITY_BUILD ON C_STANDARD 17)
 file(GLOB alone ${sources}/zlib-*/inf*.c)  # they define the same names
 set_source_files_properties(${alone} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_library(ZLIB::ZLIB ALIAS wasi_zlib)

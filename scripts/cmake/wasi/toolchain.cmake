@@ -10,9 +10,9 @@ set(CMAKE_CXX_COMPILER clang++-22)
 set(CMAKE_ASM_COMPILER clang-22)
 set(CMAKE_AR /usr/bin/llvm-ar-22 CACHE FILEPATH "")
 set(CMAKE_RANLIB /usr/bin/llvm-ranlib-22 CACHE FILEPATH "")
-set(CMAKE_C_COMPILER_TARGET wasm32-wasi)
-set(CMAKE_CXX_COMPILER_TARGET wasm32-wasi)
-set(CMAKE_ASM_COMPILER_TARGET wasm32-wasi)
+set(CMAKE_C_COMPILER_TARGET wasm32-wasip1)
+set(CMAKE_CXX_COMPILER_TARGET wasm32-wasip1)
+set(CMAKE_ASM_COMPILER_TARGET wasm32-wasip1)
 set(CMAKE_TRY_COMPILE_TARGET_TYPE STATIC_LIBRARY)
 
 # Debian keeps the headers of WASI beside those of Linux. This folder has only
@@ -22,8 +22,10 @@ get_filename_component(CMAKE_SYSROOT
                        ${CMAKE_CURRENT_LIST_DIR}/../../../build/wasi-sysroot
                        ABSOLUTE)
 file(MAKE_DIRECTORY ${CMAKE_SYSROOT}/include ${CMAKE_SYSROOT}/lib)
-foreach(entry include/wasm32-wasi lib/wasm32-wasi include/absl include/toml++
-              include/xxhash.h include/xxh3.h include/zlib.h
+foreach(kind include lib)  # Debian uses the target's old name
+  file(CREATE_LINK /usr/${kind}/wasm32-wasi ${CMAKE_SYSROOT}/${kind}/wasm32-wasip1 SYMBOLIC)
+endforeach()
+foreach(entry include/absl include/toml++ include/xxhash.h include/xxh3.h include/zlib.h
               include/zconf.h include/zstd.h include/zstd_errors.h)
   file(CREATE_LINK /usr/${entry} ${CMAKE_SYSROOT}/${entry} SYMBOLIC)
 endforeach()

@@ -1,6 +1,7 @@
 // event_queue.h explains the words "slab", "slot" and "level".
 #include "sim/world/core/event_queue.h"
 
+#include <bit>
 #include <cstdlib>
 #include <cstring>
 
@@ -40,8 +41,9 @@ void EventQueue::Grow() {
   }
   WR_CHECK(wanted <= kEventsMax);
   // Align the slab: an event that spans two cache lines causes twice as many
-  // cache misses.
-  void* grown = std::aligned_alloc(sizeof(Event), wanted * sizeof(Event));
+  // cache misses. In WebAssembly, its size is no power of two.
+  constexpr std::size_t kAlignment = 1U << std::countr_zero(sizeof(Event));
+  void* grown = std::aligned_alloc(kAlignment, wanted * sizeof(Event));
   WR_CHECK(grown != nullptr);
   if (slab_ != nullptr) {
     std::memcpy(grown, slab_, std::size_t{slab_end_} * sizeof(Event));
