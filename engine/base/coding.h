@@ -161,12 +161,13 @@ class Reader {
     if (v > 1) Fail();
     return v == 1;
   }
-  // Reads an enumerator of one byte. Fails on any value after `last`.
+  // Reads an enumerator of one byte. Fails on any value after `last`, and then
+  // returns 0. If E has no enumerator 0, the caller must reject that value.
   template <typename E>
   E Enum(E last) {
     const std::uint8_t v = U8();
     if (v > std::uint8_t(last)) Fail();
-    return ok_ ? E(v) : E{};
+    return E(ok_ ? v : 0);
   }
   // Returns a view into the bytes given at construction.
   Slice Bytes() { return Raw(Varint()); }

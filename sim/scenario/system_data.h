@@ -20,6 +20,7 @@ class SystemData {
       : box_(other.box_ ? other.box_->Copy() : nullptr) {}
   SystemData(SystemData&&) noexcept = default;
   SystemData& operator=(const SystemData& other) {
+    if (this == &other) return *this;
     if (box_ && (!other.box_ || other.box_->type == box_->type)) {
       box_->Assign(other.box_.get());
     } else {

@@ -13,7 +13,8 @@ std::vector<const SystemRegistration*>& Registrations() {
 
 }  // namespace
 
-SystemRegistration::SystemRegistration(const SystemSchema* known, Selection how)
+SystemRegistration::SystemRegistration(const SystemSchema* known,
+                                       Selection how) noexcept
     : system(known), selection(how) {
   Registrations().insert(Registrations().begin(), this);
 }

@@ -86,7 +86,7 @@ class SystemRegistration {
  public:
   enum Selection : std::uint8_t { kByName, kDefault };
   // `system` must outlive this object.
-  SystemRegistration(const SystemSchema* system, Selection use);
+  SystemRegistration(const SystemSchema* system, Selection use) noexcept;
   ~SystemRegistration();
   SystemRegistration(const SystemRegistration&) = delete;
   SystemRegistration& operator=(const SystemRegistration&) = delete;

@@ -104,7 +104,8 @@ std::pair<std::int64_t, std::int64_t> ReadCounters(pid_t pid,
   if (file == nullptr) return {};
   long long first = 0;
   long long second = 0;
-  // NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range
+  // The kernel's numbers are in range.
+  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion)
   const int fields = std::fscanf(file, "%lld %lld", &first, &second);
   std::fclose(file);
   if (fields != 2) return {};

@@ -64,6 +64,7 @@ absl::Status RunShellCommand(std::string line,
   for (const std::string& path : paths) {
     absl::StrAppend(&line, " ", QuotedForShell(path));
   }
+  // NOLINTNEXTLINE(bugprone-command-processor): the paths are quoted
   if (std::system((line + " > /dev/null 2>&1").c_str()) == 0) {
     return absl::OkStatus();
   }

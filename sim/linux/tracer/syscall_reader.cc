@@ -202,7 +202,8 @@ SyscallReader::DescriptorInfo SyscallReader::DescriptorInfoOf(
   DescriptorInfo position;
   std::uint64_t offset = 0;
   unsigned flags = 0;
-  // NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range
+  // The kernel's numbers are in range.
+  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion)
   if (std::sscanf(text.c_str(), "pos: %" SCNu64 " flags: %o", &offset,
                   &flags) == 2) {
     position.offset = offset;
@@ -221,7 +222,8 @@ MirrorFile* SyscallReader::FileMappedAt(pid_t thread, std::uint64_t address,
     char mode[5] = "";
     unsigned device[2] = {};
     std::uint64_t inode = 0;
-    // NOLINTNEXTLINE(cert-err34-c): the kernel's numbers are in range
+    // The kernel's numbers are in range.
+    // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion)
     if (std::sscanf(maps.c_str() + at,
                     "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64 " %x:%x %" SCNu64,
                     &low, &high, mode, offset, &device[0], &device[1],
