@@ -30,7 +30,10 @@ const says = (words) => page.waitForFunction(
 test('a click runs the simulator', async () => {
   await says('No acknowledged write is lost');
   for (const name of ['Cut power to n1', 'Cut the link between n1 and n2', 'Cut the link between n1 and n3']) {
-    await page.click(`[aria-label="${name}"]`);
+    const button = `[aria-label="${name}"]`;
+    await page.click(button);
+    // The result of the run may move the next button.
+    await page.waitForSelector(`main[aria-busy="false"]:not(:has(${button}))`, { timeout: 90_000 });
   }
   await says('\\d+ of \\d+ acknowledged writes are lost');
 });
