@@ -200,7 +200,9 @@ wrap_program() {
 use_recent_toolchain() {
   if ! is_at_least "$(pinned_version gxx)" "$(gxx_version)"; then
     install_conda_tool gxx g++
-    # The libraries are those of the system, so the C library must be, too.
+    # All libraries must be those of the system: glibc, and also zlib and zstd,
+    # which come with this compiler and would be found first.
+    rm -f "$prefix"/lib/libz* "$prefix"/include/z*.h
     for program in g++ c++ gcc cc; do wrap_program $program --sysroot=/; done
   fi
   if ! is_at_least "$(pinned_version cmake)" "$(cmake_version)"; then
