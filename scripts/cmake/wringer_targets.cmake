@@ -35,8 +35,8 @@ function(wringer_compile_fast target)
   target_compile_options(${target} PRIVATE ${flags})
   # Its definitions must be those of the precompiled header of GTest.
   target_link_libraries(${target} PRIVATE GTest::gtest)
-  wringer_precompiled(${target} wringer_test_pch GTest::gtest ${WR_PCH_HEADERS}
-                      <gtest/gtest.h>)
+  wringer_precompiled(${target} wringer_test_pch "GTest::gtest;absl::strings"
+                      ${WR_PCH_HEADERS} <gtest/gtest.h>)
 endfunction()
 
 # wringer_library(NAME SOURCES ... [HEADERS ...] DEPS ... [PRIVATE_DEPS ...])
