@@ -204,12 +204,13 @@ class CrashSearch::SearchRound {
     VisitIfNew();
     if (stage == SearchStage::kLossesAfterAcks) return;
     // All changes of a file, all its bytes, all of one call, one unit.
-    using UnitKind = CrashUnit::Kind;
     LoseEachGroup([this](std::size_t i) -> std::size_t {
-      return units_[i].kind == UnitKind::kName ? 0 : units_[i].inode.value();
+      return units_[i].kind == CrashUnit::Kind::kName ? 0
+                                                      : units_[i].inode.value();
     });
     LoseEachGroup([this](std::size_t i) -> std::size_t {
-      return units_[i].kind == UnitKind::kData ? units_[i].inode.value() : 0;
+      return units_[i].kind == CrashUnit::Kind::kData ? units_[i].inode.value()
+                                                      : 0;
     });
     LoseEachGroup([this](std::size_t i) { return OperationOfUnit(i) + 1; });
     LoseEachGroup([](std::size_t i) { return i + 1; });
