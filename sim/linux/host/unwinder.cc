@@ -53,11 +53,11 @@ Unwinder::Unwinder(const Sandbox& sandbox, const Tracee& thread,
   const Mapping* first = nullptr;  // of the file that is mapped here
   for (const Mapping& mapping : mappings_) {
     if (!mapping.path.starts_with('/')) continue;
-    if (mapping.offset == 0) first = &mapping;
-    if (first == nullptr || first->path != mapping.path ||
-        (mapping.protection() & PROT_EXEC) == 0) {
-      continue;
-    }
+    const bool is_code = (mapping.protection() & PROT_EXEC) != 0;
+    const bool continues = first != nullptr && first->path == mapping.path;
+    // lld does not pad segments, so code may start in the file's first page.
+    if (mapping.offset == 0 && !(is_code && continues)) first = &mapping;
+    if (!is_code || first == nullptr || first->path != mapping.path) continue;
     const Descriptor file = sandbox.OpenRegular(mapping.path);
     dwfl_report_elf(dwfl_, mapping.path.c_str(),
                     OwnDescriptorPath(file.get()).c_str(), -1,
