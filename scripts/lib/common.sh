@@ -219,7 +219,7 @@ create_conda_env() {
   fi
   if ! find_conda; then
     die "the compiler and the libraries need either micromamba, mamba or conda," \
-      "or root on Debian 12, Ubuntu 24.04 or later." "$micromamba_help"
+      "or GCC 16, CMake 4.4 and root on Debian 12, Ubuntu 24.04 or later." "$micromamba_help"
   fi
   set -- create --yes --prefix "$conda_env" --override-channels --channel conda-forge "$@"
   may_install "$conda $*"
