@@ -285,6 +285,30 @@ class Toolchain(Machine):
         self.assertIn("building wringer", self.err)
 
 
+class Env(Machine):
+    def test_command_gets_the_compiler_and_cmake_of_the_build(self):
+        for has_dpkg, is_old in itertools.product((True, False), repeat=2):
+            with self.subTest(has_dpkg=has_dpkg, is_old=is_old):
+                self.setUp()
+                if is_old:
+                    self.set_versions("12.2.0", "3.25.1")
+                if not has_dpkg:
+                    (self.bin / "dpkg-query").unlink()
+                self.assertEqual(self.run_script("scripts/env", "cmake", "-B", "my build"), 0, self.err)
+                replaced = is_old or not has_dpkg
+                self.assertEqual(self.count("conda-cmake -B my build"), replaced)
+                self.assertEqual(self.count("conda-g++"), replaced)
+                self.assertEqual(self.count("ninja"), 0)
+
+    def test_libraries_of_the_conda_environment_come_before_those_of_the_user(self):
+        show = ("scripts/env", "sh", "-c", 'echo "$CMAKE_PREFIX_PATH"; exit 7')
+        self.assertEqual(self.run_script(*show, CMAKE_PREFIX_PATH="/mine"), 7)
+        self.assertEqual(self.out, "/mine\n")
+        (self.bin / "dpkg-query").unlink()
+        self.assertEqual(self.run_script(*show, CMAKE_PREFIX_PATH="/mine"), 7)
+        self.assertEqual(self.out, f"{self.checkout}/build/env:/mine\n")
+
+
 class Conda(Machine):
     def test_conda_is_used_when_apt_is_unavailable_or_not_permitted(self):
         for has_dpkg, glibc, user, installed in itertools.product(
