@@ -22,12 +22,14 @@ from _thread import get_ident
 
 
 class _JsonOptions:
-    strict, object_hook, object_pairs_hook = True, None, None
-    parse_int, parse_float, parse_constant = int, float, float
+    strict, parse_int, parse_float, parse_constant = True, int, float, float
+
+    def __getattr__(self, hook):
+        return None  # which hooks the scanner asks for depends on the version of Python
 
 
 def _loads(text):
-    return _json.make_scanner(_JsonOptions)(text, 0)[0]
+    return _json.make_scanner(_JsonOptions())(text, 0)[0]
 
 
 def _dumps(value):
