@@ -323,6 +323,7 @@ class Page(InScratch):
 
 
 class ForCi(InScratch):
+    @test_util.needs("git", "git")
     def test_ci_script_fuzzes_a_directory_unless_it_is_told_to_sweep(self):
         os.mkdir(self.path("scenarios"))
         self.write("scenarios/pinned.toml", "seed = 1\n" + TINY)
