@@ -1,5 +1,6 @@
 // wringer keep: writes a failure as a scenario file, to be committed.
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "reports/history/json_writer.h"
 #include "sim/campaign/sweep/kept_failures.h"
 #include "sim/cli/commands.h"
@@ -35,6 +36,10 @@ int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
   for (const std::string& file : *files)
     PrintStdout(absl::StrCat("Wrote ", file, "\n"));
   if (!options.output.empty() || common.quiet) return sim::kHeld;
+  PrintStdout(absl::StrCat(
+      "It applies to ",
+      absl::StrJoin(sim::ScenariosOf(options.scenario, *scenario), ", "),
+      "; to change that, edit regression.scenarios.\n"));
   PrintStdout(options.mark_as_known
                   ? "Fill in known.reason, check known.match, and commit it. "
                     "`fuzz` and `sweep` then accept\nthe runs that match.\n"
