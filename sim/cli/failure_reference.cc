@@ -44,6 +44,11 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
     return (path / sim::kCapsuleFile).string();
   if (fs::exists(path, error)) {
     const std::set<fs::path> folders = FindingsIn(path);
+    if (folders.empty() && fs::exists(path / "summary.json", error)) {
+      PrintError(absl::StrCat(name, " has no saved failure"),
+                 "to use a failure of an earlier sweep, give its name");
+      return std::nullopt;
+    }
     if (folders.empty()) return name;
     if (folders.size() == 1)
       return (*folders.begin() / sim::kCapsuleFile).string();

@@ -17,7 +17,8 @@ inline constexpr char kFailureHelp[] =
 // Returns the file that `reference` stands for: the capsule in the directory of
 // a finding, in a results directory with one finding (such as results/latest),
 // or in the newest finding with this name or fingerprint below --out. Returns
-// any other path unchanged. Otherwise prints an error and returns nullopt.
+// a path that is no results directory unchanged. Otherwise prints an error and
+// returns nullopt.
 std::optional<std::string> FileOfFailure(const CommonOptions& common,
                                          const std::string& reference);
 

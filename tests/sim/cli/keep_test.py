@@ -65,6 +65,16 @@ class Regressions(Project):
         # The saved failures under results/ are no scenarios of this directory.
         self.summary(0, ".", "--seeds", "1")
 
+    def test_keep_names_the_scenario_to_which_the_file_applies(self):
+        for name in "a.toml", "b.toml":
+            [found] = self.summary(1, self.write(name, BROKEN), "--seeds", "1")["buckets"]
+        self.assertRegex(self.call(0, "keep", found["name"], "--known"), r"It applies to \S*b.toml;")
+
+    def test_results_of_a_passing_sweep_are_rejected_as_a_failure(self):
+        self.summary(0, "tiny.toml", "--seeds", "1")
+        for command in "keep", "replay", "shrink":
+            self.assertIn("results/latest has no saved failure", self.call(2, command, "results/latest"))
+
     def test_keep_rejects_a_passing_run(self):
         self.assertRegex(self.call(2, "keep", "tiny.toml", "--seed", "1"), "nothing to keep.*`fuzz` has found, give its name")
 
