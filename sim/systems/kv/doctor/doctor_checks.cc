@@ -41,17 +41,10 @@ Diagnosis PassOrFail(bool good, std::string name, std::string text,
           code};
 }
 
-// The first line that `program --version` prints, or a note that it is
-// missing.
-Diagnosis DiagnoseProgramVersion(const std::string& name,
-                                 const std::string& program) {
-  const std::string line = FirstOutputLineOf({program, "--version"});
-  if (line.empty()) {
-    return {
-        Health::kUnknown, name,
-        absl::StrCat(program, " was not found; see scripts/lib/packages.txt")};
-  }
-  return Fact(name, line);
+Diagnosis DiagnoseGit() {
+  const std::string version = FirstOutputLineOf({"git", "--version"});
+  if (!version.empty()) return Fact("git", version);
+  return {Health::kUnknown, "git", "not found; --seeds commit needs it"};
 }
 
 // The jobs of CheckWorkers, named after what the worker does.
@@ -124,14 +117,9 @@ Diagnosis BuildFacts() {
 std::vector<Diagnosis> MachineFacts() {
   const long pages = ::sysconf(_SC_PHYS_PAGES);
   const long page = ::sysconf(_SC_PAGESIZE);
-  std::vector<Diagnosis> facts = {
-      Fact("machine", absl::StrCat(Pluralize(Cores(), "core"), ", ",
-                                   (pages * page) >> 30, " GiB of memory"))};
-  facts.push_back(DiagnoseProgramVersion("g++", "g++"));
-  facts.push_back(DiagnoseProgramVersion("clang++", "clang++-22"));
-  facts.push_back(DiagnoseProgramVersion("cmake", "cmake"));
-  facts.push_back(DiagnoseProgramVersion("git", "git"));
-  return facts;
+  return {Fact("machine", absl::StrCat(Pluralize(Cores(), "core"), ", ",
+                                       (pages * page) >> 30, " GiB of memory")),
+          DiagnoseGit()};
 }
 
 Diagnosis CheckDeterminism() {

@@ -26,7 +26,7 @@ struct Diagnosis {
 
 // Version, commit, compiler, flags and the hash of the executable.
 Diagnosis BuildFacts();
-// Cores, memory, and the versions of the compilers, of cmake and of git.
+// Cores, memory, and the version of git.
 std::vector<Diagnosis> MachineFacts();
 // Checks that two runs of one seed have the same digest.
 Diagnosis CheckDeterminism();
