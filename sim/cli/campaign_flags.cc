@@ -285,7 +285,7 @@ void CommandLine::AddCommon(CLI::App* app) {
                                         "auto, always or never")
       ->check(CLI::IsMember({"auto", "always", "never"}));
   app->add_flag("--json", common_.json, "Print one JSON document on stdout");
-  app->add_flag("-q,--quiet", common_.quiet, "Print only problems");
+  app->add_flag("-q,--quiet", common_.quiet, "Print less, and no progress");
   // Not bound to the number: CLI11 2.4 lets each other subcommand reset it.
   app->add_flag_function(
       "-v",
