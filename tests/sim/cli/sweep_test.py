@@ -347,6 +347,11 @@ class ForCi(InScratch):
             self.assertEqual(done.returncode, 2, words)
             self.assertIn("needs a scenario", done.stderr)
 
+    def test_ci_script_prints_its_usage(self):
+        done = self.ci_script("--help")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("wringer-ci scenarios/", done.stdout)
+
     def test_ci_script_accepts_other_seeds_than_those_of_the_commit(self):
         self.assertIn("2 runs", self.ci_script("sweep", self.tiny, "--seeds", "4..5").stdout)
 
