@@ -377,10 +377,10 @@ std::vector<RootSetupStep> PlanRoot(
   RootPlanner plan(view);
   plan.Add(Kind::kEnterEmptyRoot, kHostRoot);
   plan.Mount(Kind::kTmpfs, data_directory, "mode=700,size=16g");
-  for (const char* path : {"/tmp", "/run", "/dev/shm", kExchangeDirectory}) {
+  for (const char* path :
+       {"/tmp", "/run", "/dev/shm", kExchangeDirectory, "/var/tmp"}) {
     plan.Mount(Kind::kTmpfs, path, "size=4g");
   }
-  plan.Add(Kind::kLink, "/var/tmp", "/tmp");
   plan.Add(Kind::kLink, "/var/run", "/run");
   for (const std::string path : kSystemDirectories) {
     path == "/etc" ? PlanEtc(files, &plan) : plan.ExposeSystemDirectory(path);

@@ -83,9 +83,10 @@ absl::Status CheckHostName(const std::string& name) {
 
 bool HidesGuestDirectory(const std::string& path) {
   const auto is_in = [&](const char* own) { return IsAtOrUnder(path, own); };
-  return path.empty() || path == "/tmp" || path == "/var" || path == "/run" ||
-         is_in(kDataMountPoint) || is_in(kFilesDirectory) || is_in("/proc") ||
-         is_in("/sys") || is_in("/dev");
+  return path.empty() || path == "/tmp" || path == "/var" ||
+         path == "/var/tmp" || path == "/run" || is_in(kDataMountPoint) ||
+         is_in(kFilesDirectory) || is_in("/proc") || is_in("/sys") ||
+         is_in("/dev");
 }
 
 // Returns the guest paths to show. Those in the project come first, and then

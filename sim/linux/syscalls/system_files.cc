@@ -199,7 +199,8 @@ std::string MountTable(bool detailed) {
                                {3, "tmpfs", "/tmp", "tmpfs", "rw"},
                                {4, "tmpfs", "/run", "tmpfs", "rw"},
                                {5, "tmpfs", "/dev/shm", "tmpfs", "rw"},
-                               {7, "proc", "/proc", "proc", "rw"}};
+                               {7, "tmpfs", "/var/tmp", "tmpfs", "rw"},
+                               {8, "proc", "/proc", "proc", "rw"}};
   std::string text;
   for (const Mount& mount : kMounts) {
     text += detailed ? absl::StrFormat(

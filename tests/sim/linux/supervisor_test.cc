@@ -571,6 +571,20 @@ TEST(GuestMachine, CannotWriteHostFilesOrLeakProcesses) {
   EXPECT_EQ(::waitpid(-1, nullptr, WNOHANG | __WALL), -1);
 }
 
+// A crash dump gives the program's path on the node to the host's debugger.
+TEST(GuestMachine, HostDirectoryInATemporaryDirectoryKeepsItsPath) {
+  for (const std::string parent : {"/tmp", "/var/tmp"}) {
+    std::string folder = parent + "/guest-XXXXXX";
+    ASSERT_NE(::mkdtemp(folder.data()), nullptr);
+    GuestOptions options;
+    options.host_directories = {folder, parent};
+    GuestCluster cluster(1, {{}}, options);
+    EXPECT_EQ(cluster.Shell(kN1, "cd " + folder + " && : > ../new && pwd -P"),
+              folder + "\n");
+    std::filesystem::remove(folder);
+  }
+}
+
 TEST(GuestMachine, DescribesItsOwnNetworkInterface) {
   GuestCluster cluster(1, {{}, {}});
   EXPECT_EQ(cluster.Shell(kN2, "hostname -I; cat /sys/class/net/eth0/address"),
