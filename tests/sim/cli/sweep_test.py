@@ -355,6 +355,14 @@ class ForCi(InScratch):
     def test_ci_script_accepts_other_seeds_than_those_of_the_commit(self):
         self.assertIn("2 runs", self.ci_script("sweep", self.tiny, "--seeds", "4..5").stdout)
 
+    def test_ci_script_keeps_the_failures_of_an_earlier_call(self):
+        def failures(*flags):
+            self.ci_script("sweep", self.tiny, "--seeds", "1..2", *flags)
+            return json.loads(pathlib.Path(self.path("wringer-findings/summary.json")).read_text(encoding="utf-8"))["buckets"]
+        [earlier] = failures(*MUTANT)
+        self.assertEqual(failures(), [])
+        self.assertEqual(test_util.wringer("replay", self.path(earlier["directory"])).returncode, 1)
+
     def test_inconclusive_sweep_is_a_failure_in_junit_output(self):
         junit = self.path("out.xml")
         done = self.sweep(self.tiny, self.write("other.toml", TINY), "--runs", "1", "--junit", junit)
