@@ -699,8 +699,12 @@ std::string NeededCausesText(const ReportCauses& causes) {
 }
 
 std::string ShrunkText(const ReportFailure::ShrunkFrom& from) {
-  return absl::StrCat("shrunk from ",
-                      CountWithNoun(from.operations, "operation"), " and ",
+  // A C++ test program may have no clients.
+  const std::string operations =
+      from.operations == 0
+          ? ""
+          : CountWithNoun(from.operations, "operation") + " and ";
+  return absl::StrCat("shrunk from ", operations,
                       CountWithNoun(from.faults, "fault"), ", same symptom",
                       from.complete ? "" : "; the budget ran out");
 }

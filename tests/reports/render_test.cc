@@ -8,6 +8,7 @@
 #include "reports/history/utf8.h"
 #include "reports/render/check_lines.h"
 #include "reports/render/result_json.h"
+#include "reports/render/run_text.h"
 #include "reports/render/story.h"
 #include "reports/render/timeline.h"
 #include "reports/report/check_labels.h"
@@ -282,6 +283,15 @@ TEST(Render, EveryFindingFitsTheTerminalWidth) {
       }
     }
   }
+}
+
+TEST(ShrunkText, MentionsOperationsOnlyIfTheRunHadSome) {
+  EXPECT_EQ(
+      ShrunkText({.seed = "1", .operations = 0, .faults = 2, .complete = true}),
+      "shrunk from 2 faults, same symptom");
+  EXPECT_EQ(
+      ShrunkText({.seed = "1", .operations = 1, .faults = 2, .complete = true}),
+      "shrunk from 1 operation and 2 faults, same symptom");
 }
 
 }  // namespace
