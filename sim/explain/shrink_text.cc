@@ -299,8 +299,10 @@ Scenario RegressionScenario(const ShrinkReport& story) {
   return s;
 }
 
-std::string RegressionToml(const ShrinkReport& story) {
-  const Scenario scenario = RegressionScenario(story);
+std::string RegressionToml(const ShrinkReport& story,
+                           const std::vector<std::string>& found_in) {
+  Scenario scenario = RegressionScenario(story);
+  if (scenario.regression) scenario.regression->scenarios = found_in;
   std::string out =
       WrapText(absl::StrCat(story.failure.signature.rule, ": ", story.summary),
                "# ", "# ");

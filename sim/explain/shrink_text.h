@@ -36,7 +36,9 @@ std::string NotNeededText(const ShrinkReport& story);
 // The regression file: a comment, the scenario in short form, and its
 // expectation. If the scenario has mutants or expected this violation, the file
 // expects it. Otherwise the file fails until the bug is fixed.
-std::string RegressionToml(const ShrinkReport& story);
+// `found_in` are the scenario files that have found the failure.
+std::string RegressionToml(const ShrinkReport& story,
+                           const std::vector<std::string>& found_in = {});
 // Returns the scenario that RegressionToml writes.
 Scenario RegressionScenario(const ShrinkReport& story);
 

@@ -142,7 +142,7 @@ struct RegressionSpec {
   std::string violation;
   std::string found;     // "seed 0x5eed11, 1a2b3c4"
   std::string fixed_in;  // commit
-  // In a kept failure: the scenario files whose sweeps run it first. See
+  // The scenario files that have found the failure. See
   // sim/campaign/sweep/kept_failures.h.
   std::vector<std::string> scenarios{};
   bool operator==(const RegressionSpec&) const = default;

@@ -156,7 +156,9 @@ std::vector<std::string> ScenariosOf(const std::string& path,
                                      const Scenario& scenario) {
   if (scenario.capsule && !scenario.capsule->scenarios.empty())
     return scenario.capsule->scenarios;
-  if (!IsKept(path, scenario)) return {path};
+  if (!scenario.regression || scenario.regression->scenarios.empty())
+    return {path};
+  if (!IsKept(path, scenario)) return scenario.regression->scenarios;
   std::vector<std::string> paths;
   for (const std::string& name : scenario.regression->scenarios) {
     paths.push_back((fs::path(path).parent_path() / ".." / name)

@@ -34,7 +34,7 @@ std::string KeptDirectoryOf(const std::string& scenario_path);
 bool IsKept(const std::string& path, const Scenario& scenario);
 
 // The scenario files to which a failure of this file belongs: those that a
-// capsule or a kept failure lists, or else the file itself.
+// capsule, a shrunk file or a kept failure lists, or else the file itself.
 std::vector<std::string> ScenariosOf(const std::string& path,
                                      const Scenario& scenario);
 

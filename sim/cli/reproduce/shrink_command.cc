@@ -7,6 +7,7 @@
 #include "engine/base/counted.h"
 #include "reports/history/json_writer.h"
 #include "sim/campaign/sweep/host.h"
+#include "sim/campaign/sweep/kept_failures.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/failure_reference.h"
 #include "sim/cli/load.h"
@@ -63,6 +64,7 @@ class ShrinkCommand {
       : common_(common),
         options_(options),
         input_(run.scenario_path),
+        found_in_(sim::ScenariosOf(run.scenario_path, run.scenario)),
         recorded_(run.scenario.capsule ? run.scenario.capsule->signature
                                        : std::nullopt),
         status_(common, StatusLine::kEveryHalfMinute),
@@ -186,8 +188,8 @@ class ShrinkCommand {
 
   // Without -o, the result also becomes the saved run of a finding.
   absl::Status Write() {
-    const absl::Status written =
-        sim::WriteFile(OutputPath(), RegressionToml(shrinker_.story()));
+    const absl::Status written = sim::WriteFile(
+        OutputPath(), RegressionToml(shrinker_.story(), found_in_));
     if (!written.ok() || !is_finding() || !options_.output.empty() ||
         !options_.settings.empty() || options_.seed)
       return written;
@@ -238,6 +240,7 @@ class ShrinkCommand {
   const CommonOptions& common_;
   const ShrinkOptionsCli& options_;
   const std::filesystem::path input_;
+  const std::vector<std::string> found_in_;
   const std::optional<sim::Signature> recorded_;  // by the capsule
   StatusLine status_;
   std::int64_t deadline_ns_;  // by the clock of `status_`

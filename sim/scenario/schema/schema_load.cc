@@ -424,8 +424,8 @@ const Table& RegressionTable() {
                                       "\"5d6e7f8\""),
        Value<StringListCodec, &S::scenarios>(
            "scenarios",
-           "for a file in `kept/`: the scenarios next to that directory whose "
-           "sweeps run this file first",
+           "scenarios that found the bug; if this file is in `kept/` next to "
+           "them, their sweeps run it first",
            "[\"first.toml\"]")});
   return kTable;
 }

@@ -70,6 +70,15 @@ class Regressions(Project):
             [found] = self.summary(1, self.write(name, BROKEN), "--seeds", "1")["buckets"]
         self.assertRegex(self.call(0, "keep", found["name"], "--known"), r"It applies to \S*b.toml;")
 
+    def test_failure_of_a_shrunk_file_belongs_to_the_scenario_that_found_it(self):
+        self.write("s.toml", pathlib.Path(test_util.SOURCE, "scenarios/gallery/async-failover.toml").read_text(encoding="utf-8"))
+        self.edit("s.toml", "^violation = .*", "lost_acks = 0")
+        [found] = self.summary(1, "s.toml", "--seeds", "1")["buckets"]
+        self.call(0, "shrink", found["name"], "-o", "small.toml")
+        self.assertIn(found["name"], self.call(1, "run", "small.toml"))
+        self.assertIn("It applies to s.toml;", self.call(0, "keep", found["name"], "--known"))
+        self.summary(0, "s.toml", "--seeds", "1")
+
     def test_results_of_a_passing_sweep_are_rejected_as_a_failure(self):
         self.summary(0, "tiny.toml", "--seeds", "1")
         for command in "keep", "replay", "shrink":
