@@ -45,6 +45,9 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
   if (fs::exists(path, error)) {
     const std::set<fs::path> folders = FindingsIn(path);
     if (folders.empty() && fs::exists(path / "summary.json", error)) {
+      // wringer-ci copies the summary of its latest results to their parent.
+      if (const auto inside = sim::ListResults(name); !inside.empty())
+        return FileOfFailure(common, inside.front());
       PrintError(absl::StrCat(name, " has no saved failure"),
                  "to use a failure of an earlier sweep, give its name");
       return std::nullopt;

@@ -360,6 +360,7 @@ class ForCi(InScratch):
             self.ci_script("sweep", self.tiny, "--seeds", "1..2", *flags)
             return json.loads(pathlib.Path(self.path("wringer-findings/summary.json")).read_text(encoding="utf-8"))["buckets"]
         [earlier] = failures(*MUTANT)
+        self.assertEqual(test_util.wringer("replay", self.path("wringer-findings")).returncode, 1)
         self.assertEqual(failures(), [])
         self.assertEqual(test_util.wringer("replay", self.path(earlier["directory"])).returncode, 1)
 
