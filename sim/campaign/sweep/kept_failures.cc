@@ -130,10 +130,19 @@ std::string KeptPathOf(const Signature& signature,
              : path;
 }
 
+// A kept failure belongs to scenarios next to its directory, so only their file
+// names count. A shrunk file that was moved there lists paths.
+std::vector<std::string> ScenarioNamesIn(const Scenario& kept) {
+  std::vector<std::string> names;
+  for (const std::string& path : kept.regression->scenarios)
+    names.push_back(fs::path(path).filename().string());
+  return names;
+}
+
 }  // namespace
 
 bool KeptFailure::BelongsTo(const std::string& scenario_path) const {
-  return absl::c_linear_search(scenario.regression->scenarios,
+  return absl::c_linear_search(ScenarioNamesIn(scenario),
                                fs::path(scenario_path).filename().string());
 }
 
@@ -160,7 +169,7 @@ std::vector<std::string> ScenariosOf(const std::string& path,
     return {path};
   if (!IsKept(path, scenario)) return scenario.regression->scenarios;
   std::vector<std::string> paths;
-  for (const std::string& name : scenario.regression->scenarios) {
+  for (const std::string& name : ScenarioNamesIn(scenario)) {
     paths.push_back((fs::path(path).parent_path() / ".." / name)
                         .lexically_normal()
                         .string());
@@ -177,7 +186,7 @@ std::vector<KeptFailure> LoadKeptFailures(
     ParseResult loaded = LoadScenarioFile(entry.path, {});
     absl::c_move(loaded.diagnostics, std::back_inserter(*diagnostics));
     if (!loaded.ok() || !IsKept(entry.path, *loaded.scenario)) continue;
-    for (const std::string& name : loaded.scenario->regression->scenarios) {
+    for (const std::string& name : ScenarioNamesIn(*loaded.scenario)) {
       std::error_code error;
       if (name == kSwarmPath ||
           fs::exists(fs::path(directory).parent_path() / name, error))
@@ -210,7 +219,8 @@ absl::StatusOr<std::vector<std::string>> KeepFailure(
       return absl::FailedPreconditionError(
           absl::StrCat("its scenario \"", path,
                        "\" is not here; run `keep` in the directory in which "
-                       "the failure was found, or choose a file with -o"));
+                       "the failure was found, or choose a file in the "
+                       "scenario's `kept` directory with -o"));
     }
     // The capsule may come from anybody, together with its scenario.
     for (const std::string& part : {KeptDirectoryOf(path), own}) {

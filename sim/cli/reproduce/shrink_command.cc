@@ -162,13 +162,15 @@ class ShrinkCommand {
   }
 
   // Makes the directory of the output. Prints an error and returns false if the
-  // file cannot be written, or is the input.
+  // file cannot be written, or is the input or a scenario that found it.
   bool PrepareOutput() const {
     const std::filesystem::path path = OutputPath();
     std::error_code error;
-    if (std::filesystem::equivalent(path, input_, error)) {
-      PrintError(absl::StrCat("-o would overwrite the input \"",
-                              input_.string(), "\""),
+    std::vector<std::string> inputs = found_in_;
+    inputs.push_back(input_.string());
+    for (const std::string& input : inputs) {
+      if (!std::filesystem::equivalent(path, input, error)) continue;
+      PrintError(absl::StrCat("-o would overwrite the input \"", input, "\""),
                  "choose another output file");
       return false;
     }
