@@ -577,7 +577,7 @@ TEST(GuestMachine, HostDirectoryInATemporaryDirectoryKeepsItsPath) {
     std::string folder = parent + "/guest-XXXXXX";
     ASSERT_NE(::mkdtemp(folder.data()), nullptr);
     GuestOptions options;
-    options.host_directories = {folder, parent};
+    options.host_directories = {folder};
     GuestCluster cluster(1, {{}}, options);
     EXPECT_EQ(cluster.Shell(kN1, "cd " + folder + " && : > ../new && pwd -P"),
               folder + "\n");
@@ -685,7 +685,7 @@ TEST(GuestMachine, ExplainsHowToEnableUserNamespaces) {
 }
 
 TEST(GuestMachine, RejectsInvalidHostDirectoriesAndHostnames) {
-  for (const char* folder : {"/", "/proc/sys", "/no/such/folder"}) {
+  for (const char* folder : {"/", "/proc/sys", "/var/tmp", "/no/such/folder"}) {
     EXPECT_TRUE(absl::IsInvalidArgument(
         Guests::Create(nullptr, {}, {.host_directories = {folder}}).status()));
   }
