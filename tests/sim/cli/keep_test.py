@@ -71,26 +71,26 @@ class Regressions(Project):
         self.assertRegex(self.call(0, "keep", found["name"], "--known"), r"It applies to \S*b.toml;")
 
     def shrink_to(self, file):
-        """Shrinks a failure of tests/s.toml, and returns its name."""
-        os.makedirs(self.path("tests/kept"))
-        self.write("tests/s.toml", pathlib.Path(test_util.SOURCE, "scenarios/gallery/async-failover.toml").read_text(encoding="utf-8"))
-        self.edit("tests/s.toml", "^violation = .*", "lost_acks = 0")
-        [found] = self.summary(1, "tests/s.toml", "--seeds", "1")["buckets"]
-        self.assertIn("would overwrite", self.call(2, "shrink", found["name"], "-o", "tests/s.toml"))
+        """Shrinks a failure of nightly/s.toml, and returns its name."""
+        os.makedirs(self.path("nightly/kept"))
+        self.write("nightly/s.toml", pathlib.Path(test_util.SOURCE, "scenarios/gallery/async-failover.toml").read_text(encoding="utf-8"))
+        self.edit("nightly/s.toml", "^violation = .*", "lost_acks = 0")
+        [found] = self.summary(1, "nightly/s.toml", "--seeds", "1")["buckets"]
+        self.assertIn("would overwrite", self.call(2, "shrink", found["name"], "-o", "nightly/s.toml"))
         self.call(0, "shrink", found["name"], "-o", file)
         return found["name"]
 
     def test_failure_of_a_shrunk_file_belongs_to_the_scenario_that_found_it(self):
         name = self.shrink_to("small.toml")
         self.assertIn(name, self.call(1, "run", "small.toml"))
-        self.assertIn("It applies to tests/s.toml;", self.call(0, "keep", name, "--known"))
-        self.summary(0, "tests/s.toml", "--seeds", "1")
+        self.assertIn("It applies to nightly/s.toml;", self.call(0, "keep", name, "--known"))
+        self.summary(0, "nightly/s.toml", "--seeds", "1")
 
     def test_shrunk_file_in_the_kept_directory_runs_first(self):
-        self.shrink_to("tests/kept/small.toml")
-        self.write("tests/s.toml", test_util.TINY)
-        [bucket] = self.summary(1, "tests/s.toml", "--seeds", "1")["buckets"]
-        self.assertEqual(bucket["scenario"], "tests/kept/small.toml")
+        self.shrink_to("nightly/kept/small.toml")
+        self.write("nightly/s.toml", test_util.TINY)
+        [bucket] = self.summary(1, "nightly/s.toml", "--seeds", "1")["buckets"]
+        self.assertEqual(bucket["scenario"], "nightly/kept/small.toml")
 
     def test_results_of_a_passing_sweep_are_rejected_as_a_failure(self):
         self.summary(0, "tiny.toml", "--seeds", "1")
