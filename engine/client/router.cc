@@ -15,7 +15,8 @@ Router::Router(const ClientOptions& options, NodeId self, RandomStream draws)
   const std::size_t n = options.nodes.size();
   WR_CHECK(n > 0);
   leader_ = options.nodes[random_.Below(n)];
-  read_leader_ = lease_reader_ = leader_;
+  lease_reader_ = leader_;
+  read_leaders_.fill(leader_);
   home_node_ = IsKnownNode(options.home_node) ? options.home_node
                                               : options.nodes[self.value() % n];
 }
@@ -46,10 +47,12 @@ bool Router::AnyNodeMayServe(const Operation& operation) const {
 NodeId& Router::PreferredNode(const Operation& operation) {
   if (AnyNodeMayServe(operation)) return home_node_;
   if (!wire::IsRead(operation.kind)) return leader_;
+  const ReadLevelKind level = operation.read_level.kind;
   const bool at_reader =
       options_.lease_reader == wire::LeaseReader::kOneReplica &&
-      operation.read_level.kind == ReadLevelKind::kLease;
-  return at_reader ? lease_reader_ : read_leader_;
+      level == ReadLevelKind::kLease;
+  return at_reader ? lease_reader_
+                   : read_leaders_.at(std::to_underlying(level));
 }
 
 void Router::Prefer(const Operation& operation, NodeId node) {
@@ -57,7 +60,8 @@ void Router::Prefer(const Operation& operation, NodeId node) {
   if (&preferred == &lease_reader_) {
     lease_reader_ = node;
   } else if (&preferred != &home_node_) {
-    leader_ = read_leader_ = node;
+    leader_ = node;
+    read_leaders_.fill(node);
   }
 }
 
@@ -204,7 +208,9 @@ void Router::OnExecutedBy(const Operation& operation, NodeId node) {
 void Router::OnNodesChanged() {
   WR_CHECK(!options_.nodes.empty());
   if (!IsKnownNode(leader_)) leader_ = options_.nodes.front();
-  if (!IsKnownNode(read_leader_)) read_leader_ = leader_;
+  for (NodeId& node : read_leaders_) {
+    if (!IsKnownNode(node)) node = leader_;
+  }
   if (!IsKnownNode(lease_reader_)) lease_reader_ = leader_;
   if (!IsKnownNode(home_node_)) home_node_ = options_.nodes.front();
 }

@@ -3,8 +3,10 @@
 #ifndef WR_ENGINE_CLIENT_ROUTER_H_
 #define WR_ENGINE_CLIENT_ROUTER_H_
 
+#include <array>
 #include <cstddef>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
@@ -106,11 +108,13 @@ class Router {
 
   const ClientOptions& options_;
   RandomStream random_;
-  // The probable leader, for writes and for reads; never 0. A failure changes
-  // only one of them, because a leader may serve writes but no reads, or the
-  // reverse. A hint, or a success at another node than the last, changes both.
+  // The probable leader, for writes and for each level of reads; never 0. A
+  // failure changes only one of them, because a leader may serve some of these
+  // but not others: a strong read needs the backups, and a lease read does not.
+  // A hint, or a success at another node than the last, changes all of them.
   NodeId leader_;
-  NodeId read_leader_;
+  std::array<NodeId, std::to_underlying(wire::ReadLevelKind::kStrong) + 1>
+      read_leaders_;
   NodeId last_executing_node_ = kNoNode;
   NodeId lease_reader_;  // probable lease reader for LeaseReader::kOneReplica
   NodeId home_node_;     // preferred node if any node may answer; never 0

@@ -268,5 +268,27 @@ TEST_F(OverloadTest, ReadTimeoutDoesNotChangeWhereWritesAreSent) {
   EXPECT_EQ(Take().to, leader);
 }
 
+TEST_F(OverloadTest, ReadTimeoutChangesOnlyWhereReadsOfItsLevelAreSent) {
+  using enum wire::ReadLevelKind;
+  options_.max_attempts = 1;
+  const auto target_of_read = [&](wire::ReadLevelKind level) {
+    Operation read;
+    read.kind = wire::OpKind::kGet;
+    read.key = "k";
+    read.read_level.kind = level;
+    client_->Submit(std::move(read));
+    const NodeId target = Take().to;
+    Wait(options_.deadline);
+    return target;
+  };
+  for (const auto timed_out : {kLeader, kLease, kStrong}) {
+    for (const auto next : {kLeader, kLease, kStrong}) {
+      Start();
+      const NodeId leader = target_of_read(timed_out);
+      EXPECT_EQ(target_of_read(next) == leader, next != timed_out);
+    }
+  }
+}
+
 }  // namespace
 }  // namespace wringer::client
