@@ -535,6 +535,8 @@ void Client::OnTimer(std::uint64_t cookie) {
   // The attempt stays open: it may still be executed.
   router_.OnAttemptTimeout(request.target, request.sent_at,
                            env_->clock->Monotonic());
+  if (!HasAttemptsLeft(request))
+    router_.OnLastAttemptTimeout(request.target, env_->clock->Monotonic());
   if (options_.overload_protection) {
     budget_.OnTimeout(ServiceAt(request.target, request.operation),
                       env_->clock->Monotonic());

@@ -189,6 +189,12 @@ void Router::OnWriteTimedOut(NodeId node, Nanos waited, Nanos now) {
   avoided.until = now + avoided.backoff;
 }
 
+void Router::OnLastAttemptTimeout(NodeId node, Nanos now) {
+  if (options_.leaderless) return;
+  avoided_nodes_[node] = {.until = now + options_.node_backoff_max,
+                          .backoff = options_.node_backoff_max};
+}
+
 void Router::OnMessageFrom(NodeId node) {
   if (silent_nodes_.erase(node) > 0 && !options_.leaderless)
     avoided_nodes_.erase(node);

@@ -69,6 +69,10 @@ class Router {
   // sent elsewhere. A silent coordinator is then avoided for longer than that
   // took, or a client with one operation at a time would do nothing else.
   void OnWriteTimedOut(NodeId node, Nanos waited, Nanos now);
+  // An operation has failed because its last attempt timed out at `node`. Each
+  // further probe may cost an operation too. So in models with a leader, reads
+  // that any node may answer avoid `node` for the longest time at once.
+  void OnLastAttemptTimeout(NodeId node, Nanos now);
   void OnMessageFrom(NodeId node);
   // True after OnAttemptTimeout, until OnMessageFrom.
   bool IsSilent(NodeId node) const { return silent_nodes_.contains(node); }
@@ -81,8 +85,8 @@ class Router {
   // A coordinator that failed an operation is avoided for the time `backoff`,
   // which ends at `until`. Each new failure doubles `backoff`, up to a limit,
   // so a dead node gets few attempts. A successful response removes the entry.
-  // In models with a leader, a replica is avoided only if a read failed there;
-  // after a timeout, only until its next message.
+  // In models with a leader, a replica is avoided only if a read or a last
+  // attempt failed there; after a timeout, only until its next message.
   struct AvoidedNode {
     Nanos until = 0;
     Nanos backoff = 0;

@@ -268,6 +268,35 @@ TEST_F(OverloadTest, ReadTimeoutDoesNotChangeWhereWritesAreSent) {
   EXPECT_EQ(Take().to, leader);
 }
 
+TEST_F(OverloadTest, LocalReadsLongAvoidANodeWhereALastAttemptTimedOut) {
+  options_.max_attempts = 1;
+  options_.read_routing = ReadRouting::kRandomNode;
+  Start();
+  const auto reaches = [&](NodeId node) {
+    bool reached = false;
+    for (int i = 0; i < 50; ++i) {
+      Operation read;
+      read.kind = wire::OpKind::kGet;
+      read.key = "k";
+      read.read_level.kind = wire::ReadLevelKind::kLocal;
+      client_->Submit(std::move(read));
+      const Sent sent = Take();
+      reached |= sent.to == node;
+      Answer(sent);
+    }
+    return reached;
+  };
+  const Nanos half = options_.node_backoff_max / 2;
+  Submit(1);
+  const NodeId silent = Take().to;
+  Wait(options_.attempt_timeout);
+  ASSERT_EQ(done_.size(), 1u);
+  node_.Run([&] { node_.env()->fibers->Sleep(half); }, half);
+  EXPECT_FALSE(reaches(silent));
+  node_.Run([&] { node_.env()->fibers->Sleep(half); }, half);
+  EXPECT_TRUE(reaches(silent));
+}
+
 TEST_F(OverloadTest, ReadTimeoutChangesOnlyWhereReadsOfItsLevelAreSent) {
   using enum wire::ReadLevelKind;
   options_.max_attempts = 1;
