@@ -700,9 +700,8 @@ void Client::RetryAfterRefusal(Requests::iterator it, NodeId from,
                                  env_->clock->Monotonic(), &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
-  const bool cannot_serve =
-      outcome == Outcome::kUnavailable ||
-      (outcome == Outcome::kNotLeader && !HasAttemptsLeft(request));
+  const bool cannot_serve = outcome == Outcome::kUnavailable ||
+                            (!overloaded && !HasAttemptsLeft(request));
   if (cannot_serve && router_.AnyNodeMayServe(request.operation)) {
     router_.OnReadFailed(from, env_->clock->Monotonic());
   }

@@ -9,6 +9,15 @@ using wire::Outcome;
 
 class OverloadTest : public ClientTest {
  protected:
+  // Submits a read, and returns its first attempt.
+  Sent Read(wire::ReadLevelKind level) {
+    Operation read;
+    read.kind = wire::OpKind::kGet;
+    read.key = "k";
+    read.read_level.kind = level;
+    client_->Submit(std::move(read));
+    return Take();
+  }
   // Refuses every attempt until `length` has passed. Returns their number.
   std::size_t RefuseFor(Nanos length) {
     std::size_t attempts = 0;
@@ -268,6 +277,19 @@ TEST_F(OverloadTest, ReadTimeoutDoesNotChangeWhereWritesAreSent) {
   EXPECT_EQ(Take().to, leader);
 }
 
+TEST_F(OverloadTest, LocalReadsAvoidANodeThatRefusedALastAttempt) {
+  options_.max_attempts = 1;
+  options_.read_routing = ReadRouting::kHomeNode;
+  for (const Outcome refusal : {Outcome::kNotLeader, Outcome::kUnavailable,
+                                Outcome::kNoSpace, Outcome::kUnknown}) {
+    Start();
+    Answer(Read(wire::ReadLevelKind::kLocal), refusal);
+    const Sent next = Read(wire::ReadLevelKind::kLocal);
+    EXPECT_NE(next.to, options_.home_node) << static_cast<int>(refusal);
+    Answer(next);
+  }
+}
+
 TEST_F(OverloadTest, LocalReadsLongAvoidANodeWhereALastAttemptTimedOut) {
   options_.max_attempts = 1;
   options_.read_routing = ReadRouting::kRandomNode;
@@ -275,12 +297,7 @@ TEST_F(OverloadTest, LocalReadsLongAvoidANodeWhereALastAttemptTimedOut) {
   const auto reaches = [&](NodeId node) {
     bool reached = false;
     for (int i = 0; i < 50; ++i) {
-      Operation read;
-      read.kind = wire::OpKind::kGet;
-      read.key = "k";
-      read.read_level.kind = wire::ReadLevelKind::kLocal;
-      client_->Submit(std::move(read));
-      const Sent sent = Take();
+      const Sent sent = Read(wire::ReadLevelKind::kLocal);
       reached |= sent.to == node;
       Answer(sent);
     }
@@ -301,12 +318,7 @@ TEST_F(OverloadTest, ReadTimeoutChangesOnlyWhereReadsOfItsLevelAreSent) {
   using enum wire::ReadLevelKind;
   options_.max_attempts = 1;
   const auto target_of_read = [&](wire::ReadLevelKind level) {
-    Operation read;
-    read.kind = wire::OpKind::kGet;
-    read.key = "k";
-    read.read_level.kind = level;
-    client_->Submit(std::move(read));
-    const NodeId target = Take().to;
+    const NodeId target = Read(level).to;
     Wait(options_.deadline);
     return target;
   };
