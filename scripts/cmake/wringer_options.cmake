@@ -31,7 +31,9 @@ if(WR_COVERAGE)
   set(profile_flag -fprofile-instr-generate=${PROJECT_BINARY_DIR}/profiles/%m%c.profraw)
   add_compile_options(${profile_flag} -fcoverage-mapping -fprofile-update=atomic
                       "SHELL:-mllvm -runtime-counter-relocation")
-  add_link_options(${profile_flag})
+  # The counters follow the build ID in that file. A program that patchelf has edited,
+  # as in the archive of a release, cannot find its ID and would count at another offset.
+  add_link_options(${profile_flag} LINKER:--build-id=none)
 endif()
 
 # Another compiler has other warnings, which must not stop a user's first build.
