@@ -9,6 +9,8 @@
 # The sources of LIBRARY and PARTS become one unit, in the archive of LIBRARY and
 # with its flags. The PARTS remain as targets that link it. Their file-local names
 # must differ, and they must be in the same layers (tests/lint/CMakeLists.txt).
+# tests/lint reads whole archives, so a library that may call the host and one that
+# may not are never in one unit.
 function(wringer_unit library)
   set_property(GLOBAL APPEND PROPERTY WR_UNITS ${library})
   set_property(GLOBAL PROPERTY WR_PARTS_OF_${library} ${ARGN})
@@ -45,13 +47,14 @@ wringer_unit(engine_replication_raft engine_wire engine_txn engine_replication
              engine_replication_single engine_failure_detector engine_config_service)
 wringer_unit(engine_client engine_shard engine_query engine_resp engine_gateway)
 wringer_unit(engine_replica engine_session engine_node)
+wringer_unit(engine_design engine_deployment_spec engine_node_file engine_export_summary)
 
 wringer_unit(reports_history reports_stats)
 wringer_unit(reports_check reports_transactions)
 wringer_unit(reports_render reports_report reports_exchanges reports_compare)
 
-wringer_unit(sim_verdict sim_record sim_workloads sim_black_box)
-wringer_unit(sim_report sim_finding sim_campaign sim_sweep)
+wringer_unit(sim_verdict sim_record sim_workloads sim_black_box sim_explain)
+wringer_unit(sim_report sim_triage sim_finding sim_campaign sim_sweep)
 
 wringer_unit(sim_design sim_kv_scenario sim_kv_check sim_swarm)
 wringer_unit(sim_oracle sim_workload)

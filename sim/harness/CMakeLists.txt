@@ -1,3 +1,5 @@
+add_compile_options(${WR_WARM_FLAGS})
+
 wringer_library(
   sim_harness
   SOURCES

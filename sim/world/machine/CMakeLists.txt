@@ -1,3 +1,5 @@
+add_compile_options(${WR_WARM_FLAGS})
+
 wringer_library(
   sim_machine
   SOURCES machine.cc watched_files.cc world_setup.cc

@@ -1,3 +1,5 @@
+add_compile_options(${WR_WARM_FLAGS})
+
 wringer_library(
   sim_oracle
   SOURCES log/admission_oracle.cc log/claim_oracle.cc log/decision_oracle.cc config_oracle.cc fence_oracle.cc

@@ -1,3 +1,5 @@
+add_compile_options(${WR_WARM_FLAGS})
+
 wringer_library(
   sim_kv_run
   SOURCES background_work.cc curve_recorder.cc detector_agreement.cc final_reads.cc
