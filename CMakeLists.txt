@@ -14,6 +14,8 @@ option(WR_WERROR "Treat warnings as errors" OFF)
 option(WR_COVERAGE "Count the executed lines (clang only)" OFF)
 option(WR_PCH "Precompile the headers of the standard library and Abseil" OFF)
 set(WR_TEST_FLAGS "" CACHE STRING "Added to the flags of tests, e.g. -O1")
+set(WR_WARM_FLAGS "" CACHE STRING
+    "Added to the flags of code that takes a few percent of a run, e.g. -O1")
 set(WR_RARE_FLAGS "" CACHE STRING
     "Added to the flags of code that takes little of a run, e.g. -Og")
 set(WR_SANITIZE "" CACHE STRING "Sanitizers, e.g. address,undefined")
@@ -23,6 +25,7 @@ include(wringer_options)
 include(wringer_readme)
 include(wringer_static)
 include(wringer_targets)
+include(wringer_tests)
 include(wringer_units)
 
 if(WASI)

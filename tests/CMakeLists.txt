@@ -4,6 +4,12 @@ target_include_directories(tests_source_path PUBLIC ${CMAKE_SOURCE_DIR})
 target_compile_definitions(tests_source_path
                            PRIVATE WR_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 
+add_library(tests_main STATIC main.cc)
+target_link_libraries(tests_main PRIVATE wringer_options)
+target_link_libraries(tests_main PUBLIC GTest::gtest)
+wringer_compile_fast(tests_main)
+include(programs.cmake)
+
 # Runs a test only if this machine can run guests, and otherwise exits with 77.
 add_executable(with_guests guest_requirements.h with_guests.cc)
 target_link_libraries(with_guests PRIVATE wringer_options sim_guest)

@@ -11,8 +11,9 @@ function(wringer_precompiled target name deps)
   endif()
   get_target_property(options ${target} COMPILE_OPTIONS)
   # A compiler rejects a header that was compiled at another optimization level.
-  if(name STREQUAL "wringer_pch" AND WR_RARE_FLAGS AND WR_RARE_FLAGS IN_LIST options)
-    set(name wringer_rare_pch)
+  # The last -O counts.
+  if(name STREQUAL "wringer_pch" AND options MATCHES ".*-(O[^;]*)")
+    string(APPEND name _${CMAKE_MATCH_1})
   endif()
   if(NOT TARGET ${name})
     file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/${name}.cc CONTENT "")
@@ -80,45 +81,6 @@ function(wringer_library name)
   set_property(GLOBAL APPEND PROPERTY WR_LIBRARIES ${name})
 endfunction()
 
-# wringer_test(NAME SOURCES ... DEPS ... [LABEL unit|data|golden|property|sim|lint]
-#              [ALONE ...])
-#
-# One GoogleTest executable, one test of ctest under LABEL. Each executable costs
-# seconds to compile and link, so a folder has one for each label. The release
-# preset compiles several sources as one; those in ALONE are kept apart, because their
-# local names clash with names of the others.
-#
-# Tests have no time limits of their own, because a busy machine may take ten times
-# as long. One that hangs is ended by ctest after an hour.
-function(wringer_test name)
-  cmake_parse_arguments(ARG "" "LABEL" "SOURCES;DEPS;ALONE" ${ARGN})
-  if(NOT ARG_LABEL)
-    set(ARG_LABEL unit)
-  endif()
-  add_executable(${name} ${ARG_SOURCES})
-  set_source_files_properties(${ARG_ALONE} PROPERTIES
-                              SKIP_UNITY_BUILD_INCLUSION ON)
-  target_link_libraries(${name} PRIVATE wringer_options ${ARG_DEPS}
-                                        tests_source_path GTest::gtest_main)
-  wringer_compile_fast(${name})
-  add_test(NAME ${name} COMMAND ${name})
-  set_tests_properties(${name} PROPERTIES LABELS ${ARG_LABEL})
-endfunction()
-
-# wringer_split_test(TEST NAME FILTER)
-#
-# Moves the cases of the wringer_test TEST that match the GoogleTest FILTER into a
-# ctest test NAME, so that they can be skipped or listed as long by themselves.
-function(wringer_split_test test name filter)
-  set_property(TARGET ${test} APPEND_STRING PROPERTY WR_SPLIT_CASES "${filter}:")
-  get_target_property(split ${test} WR_SPLIT_CASES)
-  set_tests_properties(${test} PROPERTIES ENVIRONMENT GTEST_FILTER=-${split})
-  get_test_property(${test} LABELS labels)
-  add_test(NAME ${name} COMMAND ${test} --gtest_filter=${filter})
-  set_tests_properties(${name} PROPERTIES LABELS ${labels}
-                                          FAIL_REGULAR_EXPRESSION "Running 0 tests")
-endfunction()
-
 # wringer_benchmark(NAME SOURCES ... DEPS ...): a Google Benchmark executable.
 function(wringer_benchmark name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
@@ -146,7 +108,7 @@ function(wringer_fuzzer name)
 ")
     set_property(TARGET fuzz_replay APPEND_STRING PROPERTY WR_NAMED
                  "    {\"${name}\", ${name}},\n")
-    add_test(NAME fuzz.${name} COMMAND fuzz_replay ${name} ${ARG_CORPUS})
+    wringer_add_test(NAME fuzz.${name} COMMAND fuzz_replay ${name} ${ARG_CORPUS})
     set_tests_properties(fuzz.${name} PROPERTIES LABELS fuzz)
     return()
   endif()

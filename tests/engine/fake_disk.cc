@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/status_macros.h"
 
-namespace wringer::testing {
+namespace wringer::fakes {
 namespace {
 
 std::string ParentOf(const std::string& path) {
@@ -343,4 +343,4 @@ FakeDisk::Inode* FakeDisk::Find(const std::string& path) const {
   return it == live_.end() ? nullptr : it->second.get();
 }
 
-}  // namespace wringer::testing
+}  // namespace wringer::fakes

@@ -24,7 +24,7 @@
 #include "absl/status/statusor.h"
 #include "engine/env/file_system.h"
 
-namespace wringer::testing {
+namespace wringer::fakes {
 
 class FakeDisk : public env::FileSystem {
  public:
@@ -134,6 +134,6 @@ class FakeDisk : public env::FileSystem {
   std::uint64_t syncs_ = 0;
 };
 
-}  // namespace wringer::testing
+}  // namespace wringer::fakes
 
 #endif  // WR_TESTS_ENGINE_FAKE_DISK_H_

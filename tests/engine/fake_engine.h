@@ -14,7 +14,7 @@
 #include "engine/base/check.h"
 #include "engine/storage/storage_engine.h"
 
-namespace wringer::testing {
+namespace wringer::fakes {
 
 class FakeEngine : public storage::StorageEngine {
  public:
@@ -171,6 +171,6 @@ class FakeEngine : public storage::StorageEngine {
   std::uint64_t checkpoints_ = 0;
 };
 
-}  // namespace wringer::testing
+}  // namespace wringer::fakes
 
 #endif  // WR_TESTS_ENGINE_FAKE_ENGINE_H_

@@ -15,7 +15,7 @@
 #include "sim/world/core/node_runtime.h"
 #include "sim/world/core/world.h"
 
-namespace wringer::testing {
+namespace wringer::fakes {
 
 class SilentTrace : public env::Trace {
  public:
@@ -70,6 +70,6 @@ class TestNode {
   RunContext* former_ = nullptr;
 };
 
-}  // namespace wringer::testing
+}  // namespace wringer::fakes
 
 #endif  // WR_TESTS_ENGINE_TEST_NODE_H_

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
                                       std::size_t size) {
   using namespace wringer;  // NOLINT: a fuzz target is one function
   const Slice bytes(reinterpret_cast<const char*>(data), size);
-  wringer::testing::FakeDisk disk;
+  wringer::fakes::FakeDisk disk;
   disk.SetContents("/meta", std::string(bytes.data(), bytes.size()));
   const auto cell = log_store::MetaCell::Open(&disk, "/meta");
   WR_CHECK(cell.ok() || absl::IsDataLoss(cell.status()));

@@ -57,8 +57,8 @@ void Cursor(Slice bytes) {
 
 // The session record of client 1, as if read from the storage engine.
 void Session(Slice bytes) {
-  testing::FakeEngine::Image image;
-  testing::FakeEngine engine(&image);
+  fakes::FakeEngine::Image image;
+  fakes::FakeEngine engine(&image);
   WR_CHECK(engine.Open().ok());
   std::string key(session::kRecordPrefix.data(), session::kRecordPrefix.size());
   key += std::string("\0\0\0\0\0\0\0\x01", 8);

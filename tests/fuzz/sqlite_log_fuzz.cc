@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data,
   using namespace wringer;  // NOLINT: a fuzz target is one function
   constexpr std::size_t kSealBytes = 20;
   const std::string bytes(reinterpret_cast<const char*>(data), size);
-  wringer::testing::FakeDisk disk;
+  wringer::fakes::FakeDisk disk;
   disk.SetContents("/log-seal", bytes.substr(0, kSealBytes));
   disk.SetContents("/log", bytes.substr(std::min(size, kSealBytes)));
   // Only Sync reads the clock.

@@ -3,7 +3,7 @@
 
 # wringer_lint(NAME COMMAND...): one test of the label lint.
 function(wringer_lint name)
-  add_test(NAME lint.${name} COMMAND ${ARGN})
+  wringer_add_test(NAME lint.${name} COMMAND ${ARGN})
   set_tests_properties(
     lint.${name} PROPERTIES LABELS lint SKIP_RETURN_CODE 77
                             ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)

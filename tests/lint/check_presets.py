@@ -3,16 +3,21 @@
 CI does not build the preset `wasm`. So this also compiles the sources that no
 other preset has, and checks that no source of the program is left out.
 
-Needs all packages of scripts/lib/packages.txt, so .ci/run calls it, not ctest.
+Needs all packages of scripts/lib/packages.txt, so only `scripts/test --ci` runs it.
 CMake must not find python3: scripts/wringer does not install it, but
 configures the tests, too.
 """
 import json
+import os
+import shutil
 import subprocess
 import tempfile
 from pathlib import Path
 
 import lint_util
+
+DATABASE = ("engine/client", "engine/replica", "engine/replication", "engine/server", "engine/shard",
+            "engine/storage", "engine/wal", "engine/wire", "sim/systems/kv")
 
 
 def visible_presets(root):
@@ -59,6 +64,34 @@ def check_default(root, folder, findings):
                      "a build without a preset differs from `release`: " + command)
 
 
+def check_included(root, folder, findings):
+    """With add_subdirectory, a project gets our sources, and needs none of the database.
+
+    `scripts/checks/nightly included` builds and runs that project.
+    """
+    project, build = folder / "included", folder / "included" / "build"
+    shutil.copytree(root / "scenarios/library", project)
+    shutil.copy(root / "tests/sim/systems/library/outside.cmake", project / "CMakeLists.txt")
+    subprocess.run(["cmake", "-S", project, "-B", build, "-G", "Ninja", f"-DWRINGER_SOURCE={root}"],
+                   capture_output=True, check=True)
+
+    def ours(sources):
+        return {source for source in sources for part in ("engine", "reports", "sim")
+                if source.is_relative_to(root / part)}
+
+    for source in sorted(ours(commands(build)) ^ ours(commands(folder / "dev"))):
+        findings.add(source, 0, "only one of the preset `dev` and add_subdirectory compiles it")
+    inputs = subprocess.run(["ninja", "-C", build, "-t", "inputs", "register"],
+                            capture_output=True, text=True, check=True).stdout.splitlines()
+    needed = ours(source for source, entry in commands(build).items()
+                  if os.path.relpath(build / entry["output"], build) in inputs)
+    if root / "sim/systems/library/simulated.cc" not in needed:
+        findings.add(project, 0, "the example does not need the library; is `ninja -t inputs` read correctly?")
+    for source in sorted(needed):
+        if any(source.is_relative_to(root / part) for part in DATABASE):
+            findings.add(source, 0, "a user of sim_library must compile this part of the database")
+
+
 def main():
     root = lint_util.parse_root(__doc__).root
     findings = lint_util.Findings(root)
@@ -77,6 +110,7 @@ def main():
                 return findings.finish("presets")
         check_wasm(root, Path(folder), findings)
         check_default(root, Path(folder), findings)
+        check_included(root, Path(folder), findings)
     return findings.finish(f"presets {', '.join(names)}")
 
 

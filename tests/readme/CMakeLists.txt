@@ -13,7 +13,7 @@ if(WR_SANITIZE)
 elseif(WR_COVERAGE)
   set(instrumentation -fprofile-instr-generate)
 endif()
-add_test(
+wringer_add_test(
   NAME readme_install_test
   COMMAND
     ${CMAKE_COMMAND} -DBUILD=${CMAKE_BINARY_DIR}

@@ -1,34 +1,34 @@
 # Real processes, disks and sockets: bounded, on 127.0.0.1, in temporary folders.
 # With -v, unittest prints the reason for each case that it skips.
-add_test(NAME real.wringerd
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/wringerd_test.py -v
-                 $<TARGET_FILE:wringerd>)
-add_test(NAME real.expiry
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/expiry_test.py -v
-                 $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.wringerd
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/wringerd_test.py -v
+                         $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.expiry
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/expiry_test.py -v
+                         $<TARGET_FILE:wringerd>)
 set_tests_properties(
   real.expiry PROPERTIES LABELS real ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
-add_test(NAME real.groups
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/groups_test.py -v
-                 $<TARGET_FILE:wringerd>)
-add_test(NAME real.clients
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py -v
-                 $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.groups
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/groups_test.py -v
+                         $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.clients
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/clients_test.py -v
+                         $<TARGET_FILE:wringerd>)
 foreach(name deploy disaster health hosts security)
-  add_test(NAME real.${name}
-           COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v
-                   $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
+  wringer_add_test(NAME real.${name}
+                   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py -v
+                           $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
 endforeach()
-add_test(NAME real.tls
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py -v
-                 $<TARGET_FILE:wringerd>)
-add_test(NAME real.upgrade
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrade_test.py -v
-                 $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.tls
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tls_test.py -v
+                         $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.upgrade
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrade_test.py -v
+                         $<TARGET_FILE:wringerd>)
 # `scripts/checks/kill-test --events 1000` takes longer.
-add_test(NAME real.kill
-         COMMAND ${CMAKE_SOURCE_DIR}/scripts/checks/kill-test $<TARGET_FILE:wringer>
-                 --events 8 --seed 1)
+wringer_add_test(NAME real.kill
+                 COMMAND ${CMAKE_SOURCE_DIR}/scripts/checks/kill-test $<TARGET_FILE:wringer>
+                         --events 8 --seed 1)
 set_tests_properties(
   real.wringerd real.groups real.clients real.deploy real.tls real.upgrade
   real.disaster real.health real.hosts real.security real.kill

@@ -128,8 +128,8 @@ wringer_compile_fast(recipes_test)
 # GTest takes a function of std::string from the first library that has one. That
 # may be an original, and its whole unit comes with it. The copies stand first.
 target_link_options(recipes_test PRIVATE -Wl,--allow-multiple-definition)
-add_test(NAME recipes_test
-         COMMAND recipes_test --gtest_filter=*toy*:Design.*:FaultKinds.*:*/leap_second:Recipes.*)
+wringer_add_test(NAME recipes_test
+                 COMMAND recipes_test --gtest_filter=*toy*:Design.*:FaultKinds.*:*/leap_second:Recipes.*)
 set_tests_properties(recipes_test PROPERTIES LABELS sim)
 
 # The checks are plain functions of a history, so nothing else is compiled again.
@@ -141,5 +141,5 @@ target_link_libraries(recipe_checker_test PRIVATE wringer_options reports_check
 target_link_options(recipe_checker_test PRIVATE
                     -Wl,--allow-multiple-definition)
 wringer_compile_fast(recipe_checker_test)
-add_test(NAME recipe_checker_test COMMAND recipe_checker_test)
+wringer_add_test(NAME recipe_checker_test COMMAND recipe_checker_test)
 set_tests_properties(recipe_checker_test PROPERTIES LABELS sim)

@@ -15,7 +15,7 @@
 namespace wringer::reports {
 namespace {
 
-std::string Judged(const History& history) {
+std::string VerdictText(const History& history) {
   std::string text;
   JsonWriter json(&text);
   WriteResults(history, CheckHistory(history), &json);
@@ -58,7 +58,7 @@ TEST(History, JsonlRoundTripsByteForByte) {
     const absl::StatusOr<History> back = ReadJsonl(text);
     ASSERT_TRUE(back.ok()) << back.status();
     EXPECT_EQ(WriteJsonl(*back), text);
-    EXPECT_EQ(Judged(*back), Judged(history));
+    EXPECT_EQ(VerdictText(*back), VerdictText(history));
   }
 }
 

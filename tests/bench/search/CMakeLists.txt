@@ -13,8 +13,8 @@ add_executable(
   server/wire.cc)
 target_link_libraries(raft_kv PRIVATE wringer_options sim_library)
 
-add_test(NAME search_bench_test
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/bugs_test.py
-                 $<TARGET_FILE:raft_kv>)
+wringer_add_test(NAME search_bench_test
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/bugs_test.py
+                         $<TARGET_FILE:raft_kv>)
 set_tests_properties(search_bench_test PROPERTIES LABELS sim
                      ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)

@@ -99,7 +99,7 @@ class ClientTest : public ::testing::Test,
   }
   void Wait(Nanos d) { node_.Wait(d); }
 
-  testing::TestNode node_;
+  fakes::TestNode node_;
   ClientOptions options_;
   std::unique_ptr<Client> client_;
   env::MessageReceiver* receiver_ = nullptr;

@@ -177,7 +177,7 @@ class UpdatesTest : public ::testing::Test {
     }
   }
 
-  testing::TestNode node_;
+  fakes::TestNode node_;
   Groups groups_;
   OpId first_txn_{1000000};
   std::unique_ptr<UpdateRunner> updates_;

@@ -12,7 +12,7 @@
 namespace wringer::log_store {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 // The expected log and hard state after one step of the run.
 struct Step {

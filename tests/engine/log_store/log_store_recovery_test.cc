@@ -10,7 +10,7 @@
 namespace wringer::log_store {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 // Ten entries. Only the WAL's marker follows the last one.
 void TenEntries(FakeDisk* disk, const wal::WalOptions& options = {}) {
@@ -128,7 +128,7 @@ TEST(LogStoreRecovery, PlantedBugTruncatesTheLogAtTheFirstCorruptEntry) {
     FakeDisk disk;
     TenEntries(&disk);
     FlipByteOf(&disk, "e1.4");
-    testing::TestNode node(&disk);
+    fakes::TestNode node(&disk);
     node.world().mutant_on[std::size_t(Mutant::kLogTruncateAtCorrupt)] = on;
     MemoryLogListener listener;
     auto store = NewLogStore({.directory = kDirectory, .wal = {}}, node.env());

@@ -11,7 +11,7 @@
 namespace wringer::log_store {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 TEST(LogStore, NewReplicaDoesNotCountAsWiped) {
   FakeDisk disk;

@@ -88,14 +88,14 @@ class LogBoot {
   }
 
   LogStore& store() { return *store_; }
-  testing::TestNode& node() { return node_; }
+  fakes::TestNode& node() { return node_; }
   MemoryLogListener& listener() { return listener_; }
   bool opened() const { return recovery_.ok(); }
   const absl::Status& status() const { return recovery_.status(); }
   const RecoveryResult& recovery() const { return *recovery_; }
 
  private:
-  testing::TestNode node_;
+  fakes::TestNode node_;
   MemoryLogListener listener_;
   std::unique_ptr<LogStore> store_;
   absl::StatusOr<RecoveryResult> recovery_ = absl::UnknownError("not opened");

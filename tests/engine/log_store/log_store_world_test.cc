@@ -150,7 +150,7 @@ class Lives {
   sim::NodeRuntime runtime_;
   RandomStream random_;
   std::unique_ptr<sim::SimDisk> disk_;
-  testing::SilentTrace trace_;
+  fakes::SilentTrace trace_;
   env::Env env_;
   LogStoreOptions options_;
   std::unique_ptr<env::FileSystem> files_;

@@ -13,7 +13,7 @@
 namespace wringer::log_store {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 constexpr char kPath[] = "/meta";
 

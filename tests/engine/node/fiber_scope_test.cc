@@ -31,8 +31,8 @@ class Flag {
 
 class FiberScopeTest : public ::testing::Test {
  protected:
-  testing::FakeDisk disk_;
-  testing::TestNode node_{&disk_};
+  fakes::FakeDisk disk_;
+  fakes::TestNode node_{&disk_};
   FiberScope scope_{node_.env()->fibers};
 };
 

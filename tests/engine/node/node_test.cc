@@ -224,7 +224,7 @@ struct LostSurveys : env::MessageBus, client::CompletionSink {
 };
 
 TEST(ShardBalancer, IgnoresLoadReportsRequestedInAnEarlierTerm) {
-  testing::TestNode node(nullptr);
+  fakes::TestNode node(nullptr);
   LostSurveys lost;
   node.env()->bus = &lost;
   client::ShardedOptions options;

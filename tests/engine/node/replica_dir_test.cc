@@ -15,7 +15,7 @@
 namespace wringer::node {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 const std::vector<std::string> kFiles = {"/g2/data/a", "/g2/log/meta",
                                          "/g2/log/wal/1"};

@@ -19,7 +19,7 @@ namespace wringer::replica {
 namespace {
 
 using replication::EntryKind;
-using testing::TestNode;
+using fakes::TestNode;
 using wire::OpKind;
 using wire::Outcome;
 

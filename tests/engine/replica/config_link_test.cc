@@ -11,7 +11,7 @@ namespace {
 // After the loss of its disk, a node counts its boots from 1 again. So the
 // answer to its former process has the right incarnation and a plausible time.
 TEST(ConfigLink, IgnoresALeaseRequestedByAnEarlierProcess) {
-  testing::TestNode node(nullptr);
+  fakes::TestNode node(nullptr);
   node.Run([&] { node.env()->fibers->Sleep(kSecond); }, kSecond);
   ReplicaOptions options;
   options.replication.model = "primary_backup";

@@ -126,7 +126,7 @@ class IndexTest : public ::testing::Test {
     });
   }
 
-  testing::TestNode node_{nullptr};
+  fakes::TestNode node_{nullptr};
   std::unique_ptr<Replica> replica_;
   std::uint64_t seq_ = 0;
   RandomDraw draw_{1, 1};

@@ -32,8 +32,8 @@ class MaintenanceTest : public ::testing::Test {
     maintenance.Start();
   }
 
-  testing::FakeDisk disk;
-  testing::TestNode node{&disk};
+  fakes::FakeDisk disk;
+  fakes::TestNode node{&disk};
   ReplicaOptions options = WithoutJournal();
   Replica replica{&node, options};
   Maintenance maintenance{options,      node.env(),       &replica.engine,

@@ -75,10 +75,10 @@ class MergeApplierTest : public ::testing::Test {
     return host_.Steps<StoreScanDone>().back();
   }
 
-  testing::TestNode node_{nullptr};
+  fakes::TestNode node_{nullptr};
   ReplicaOptions options_;
-  testing::FakeEngine::Image image_;
-  testing::FakeEngine engine_{&image_};
+  fakes::FakeEngine::Image image_;
+  fakes::FakeEngine engine_{&image_};
   RecordingHost host_;
   MergeApplier applier_{options_, node_.env(), &engine_, &host_};
   StoreOpId next_{1};

@@ -159,7 +159,7 @@ class RecordingHost : public Host {
 // One replica's applier with its log, engine and host.
 class Replica {
  public:
-  Replica(testing::TestNode* node, ReplicaOptions options)
+  Replica(fakes::TestNode* node, ReplicaOptions options)
       : node_(node), options_(std::move(options)) {
     node_->Run([&] {
       WR_CHECK(engine.Open().ok());
@@ -193,11 +193,11 @@ class Replica {
     node_->Wait(1 * kSecond);
   }
 
-  testing::TestNode* node_;
+  fakes::TestNode* node_;
   const ReplicaOptions options_;
   Term term{1};
-  testing::FakeEngine::Image image;
-  testing::FakeEngine engine{&image};
+  fakes::FakeEngine::Image image;
+  fakes::FakeEngine engine{&image};
   FakeLog log;
   RecordingHost host;
   Applier applier{options_, node_->env(), &engine, &log, &host};

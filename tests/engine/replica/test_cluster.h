@@ -149,7 +149,7 @@ class TestCluster : public client::CompletionSink {
   const TestClusterOptions options_;
   sim::World world_;
   RunContext* former_run_ = nullptr;
-  testing::SilentTrace trace_;
+  fakes::SilentTrace trace_;
   Recorder recorder_;
   std::unique_ptr<sim::SimNetwork> network_;
   std::map<NodeId, Server> servers_;

@@ -7,7 +7,7 @@
 namespace wringer::session {
 namespace {
 
-using testing::FakeEngine;
+using fakes::FakeEngine;
 using Verdict = SessionTable::Verdict;
 
 constexpr ClientId kAnn{1};

@@ -104,8 +104,8 @@ class BoundedMemory : public ::testing::TestWithParam<const char*> {
 
   const TemporaryFolder directory_;
   const std::unique_ptr<env::FileSystem> files_ =
-      testing::NewPosixFiles(directory_.path());
-  testing::TestNode node_{files_.get()};
+      fakes::NewPosixFiles(directory_.path());
+  fakes::TestNode node_{files_.get()};
 };
 
 // What the applier does for `kKeys` entries.

@@ -10,7 +10,7 @@
 namespace wringer::storage::btree {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 constexpr char kFile[] = "/n1/data/tree";
 

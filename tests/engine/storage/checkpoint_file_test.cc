@@ -18,7 +18,7 @@ const CheckpointHeader kHeader{.number = 7,
                                .wal = wal::WalId{5}};
 
 std::string Written(const Model& model) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   auto file = disk.Open("/c", {.create = true});
   auto writer = CheckpointWriter::Start(*std::move(file), kHeader);
   EXPECT_TRUE(writer.ok());
@@ -68,7 +68,7 @@ TEST(CheckpointFile, AScrubDoesNotReadABlockThatIsLongerThanTheFile) {
   const std::string value(20'000, 'v');
   std::string bad = Written({{"a", value}});
   bad.resize(bad.size() / 2);
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   disk.SetContents("/c", bad);
   CheckpointScrub scrub(DeviceFile::Open(&disk, "/c").value(), kHeader.number);
   std::uint64_t read = 0;

@@ -25,7 +25,7 @@ class StorageConformance : public ::testing::TestWithParam<std::string> {
                   [](const auto& path) { return !path.ends_with(".seg"); });
     return paths;
   }
-  testing::FakeDisk disk_;
+  fakes::FakeDisk disk_;
 };
 
 TEST_P(StorageConformance, StartsEmpty) {
@@ -218,7 +218,7 @@ TEST_P(StorageConformance, WithoutJournalRecoveryEndsAtTheCheckpoint) {
 
 TEST_P(StorageConformance, SnapshotInstallIsDurableEvenWithALowerSequence) {
   for (const std::uint64_t seq : {std::uint64_t{3}, std::uint64_t{50}}) {
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     const Model replaced{{"x", "1"}, {"y", "2"}};
     {
       EngineBoot boot(&disk, Options());
@@ -325,14 +325,14 @@ TEST_P(StorageConformance, MissingJournalFailsEveryStartup) {
     emptied->SetContents(path, "");
   }
   for (int boot = 0; boot < 2; ++boot) {
-    for (testing::FakeDisk* disk : {&disk_, emptied.get()}) {
+    for (fakes::FakeDisk* disk : {&disk_, emptied.get()}) {
       EXPECT_TRUE(absl::IsDataLoss(EngineBoot(disk, Options()).status()));
     }
   }
 }
 
 TEST_P(StorageConformance, FailedSyncRejectsWritesUntilReopened) {
-  using Op = testing::FakeDisk::Op;
+  using Op = fakes::FakeDisk::Op;
   {
     EngineBoot boot(&disk_, Options());
     ASSERT_TRUE(boot.Put("a", "1", 1).ok());

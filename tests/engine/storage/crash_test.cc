@@ -11,7 +11,7 @@
 namespace wringer::storage {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 class StorageCrash : public ::testing::TestWithParam<std::string> {
  protected:

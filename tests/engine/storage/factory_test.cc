@@ -12,8 +12,8 @@ namespace wringer::storage {
 namespace {
 
 TEST(StorageFactory, UnknownEngineErrorListsTheKnownEngines) {
-  testing::FakeDisk disk;
-  testing::TestNode node(&disk);
+  fakes::FakeDisk disk;
+  fakes::TestNode node(&disk);
   EngineOptions options;
   options.engine = "memori";
   const auto made = NewStorageEngine(options, node.env());

@@ -15,7 +15,7 @@ namespace wringer::storage {
 
 class StorageFaults : public ::testing::TestWithParam<std::string> {
  protected:
-  using Op = testing::FakeDisk::Op;
+  using Op = fakes::FakeDisk::Op;
 
   EngineOptions Options() const {
     EngineOptions options =
@@ -62,7 +62,7 @@ class StorageFaults : public ::testing::TestWithParam<std::string> {
     return batch;
   }
 
-  testing::FakeDisk disk_;
+  fakes::FakeDisk disk_;
 };
 
 TEST_P(StorageFaults, NoSingleIoErrorLosesADurableBatch) {
@@ -70,7 +70,7 @@ TEST_P(StorageFaults, NoSingleIoErrorLosesADurableBatch) {
   const std::vector<Model> history = History(kBatches);
   bool failed = true;
   for (std::uint64_t nth = 1; failed; nth += 3) {
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     std::uint64_t calls = 0;
     disk.set_hook([&](Op, const std::string&) {
       return ++calls == nth ? absl::UnavailableError("EIO") : absl::OkStatus();
@@ -104,7 +104,7 @@ TEST_P(StorageFaults, DataReportedDurableAfterAnIoErrorSurvivesACrash) {
     bool failed = true;
     for (std::uint64_t nth = 1; failed; ++nth) {
       SCOPED_TRACE("after call " + std::to_string(nth));
-      testing::FakeDisk disk;
+      fakes::FakeDisk disk;
       std::uint64_t calls = 0;
       disk.set_hook([&](Op, const std::string&) {
         return ++calls == nth ? absl::UnavailableError("EIO")
@@ -210,7 +210,7 @@ TEST_P(StorageFaults, ReadsStayCorrectAfterIoErrors) {
   bool failed = true;
   for (std::uint64_t nth = 1; failed && !HasFailure(); nth += 7) {
     SCOPED_TRACE("call " + std::to_string(nth) + " and the next one fail");
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     std::uint64_t applied = 0;
     {
       EngineBoot boot(&disk, options);

@@ -9,7 +9,7 @@
 namespace wringer::storage {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 const EngineOptions kOptions = [] {
   EngineOptions options;

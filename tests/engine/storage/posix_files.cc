@@ -14,7 +14,7 @@
 
 #include "absl/status/status.h"
 
-namespace wringer::testing {
+namespace wringer::fakes {
 namespace {
 
 absl::Status Checked(int result, Slice what) {
@@ -151,4 +151,4 @@ std::unique_ptr<env::FileSystem> NewPosixFiles(std::string directory) {
   return std::make_unique<PosixFiles>(std::move(directory));
 }
 
-}  // namespace wringer::testing
+}  // namespace wringer::fakes

@@ -8,11 +8,11 @@
 
 #include "engine/env/file_system.h"
 
-namespace wringer::testing {
+namespace wringer::fakes {
 
 // `directory` is the root of the file system.
 std::unique_ptr<env::FileSystem> NewPosixFiles(std::string directory);
 
-}  // namespace wringer::testing
+}  // namespace wringer::fakes
 
 #endif  // WR_TESTS_ENGINE_STORAGE_POSIX_FILES_H_

@@ -30,7 +30,7 @@ class StorageScrubbing : public ::testing::TestWithParam<std::string> {
   }
   void ScrubWhileWriting(std::uint64_t seed);
 
-  testing::FakeDisk disk_;
+  fakes::FakeDisk disk_;
 };
 
 // The damage is in a file that the engine has open, and its caches have the
@@ -91,12 +91,12 @@ TEST_P(StorageScrubbing, ReportsNoFalseCorruptionUnderConcurrentWrites) {
 }
 
 void StorageScrubbing::ScrubWhileWriting(std::uint64_t seed) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   EngineBoot boot(&disk, Options());
   ASSERT_TRUE(boot.opened());
   env::Fibers* const fibers = boot.node().env()->fibers;
   RandomStream waits(seed, PurposeId("test.storage_scrubbing_waits"));
-  disk.set_hook([&](testing::FakeDisk::Op, const std::string&) {
+  disk.set_hook([&](fakes::FakeDisk::Op, const std::string&) {
     fibers->Sleep(static_cast<Nanos>(waits.Below(5)) * kMicrosecond);
     return absl::OkStatus();
   });

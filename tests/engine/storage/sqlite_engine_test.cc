@@ -19,7 +19,7 @@ namespace wringer::storage {
 namespace {
 
 using sqlite::JournalMode;
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 constexpr JournalMode kJournalModes[] = {
     JournalMode::kWal, JournalMode::kDelete, JournalMode::kTruncate,
@@ -169,7 +169,7 @@ class SlowDiskNode {
   sim::NodeRuntime runtime_;
   std::unique_ptr<sim::SimDisk> disk_;
   std::unique_ptr<env::FileSystem> files_;
-  testing::SilentTrace trace_;
+  fakes::SilentTrace trace_;
   env::Env env_;
   std::unique_ptr<StorageEngine> engine_;
   std::uint64_t recovered_ = 0;
@@ -279,7 +279,7 @@ TEST(SqliteEngine, DiskWritesAreDeterministicForASeed) {
 
 TEST(SqliteEngine, ReadViewsAndRecoveryWorkInEveryJournalMode) {
   for (const JournalMode mode : kJournalModes) {
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     const EngineOptions options = OptionsFor(mode);
     Model model;
     {
@@ -316,7 +316,7 @@ TEST(SqliteEngine, ReadViewsAndRecoveryWorkInEveryJournalMode) {
 TEST(SqliteEngine, CheckpointIsDurableWhileAnOldReadViewIsOpen) {
   for (const auto synchronous :
        {sqlite::Synchronous::kFull, sqlite::Synchronous::kNormal}) {
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     EngineOptions options = OptionsFor(JournalMode::kWal);
     options.sqlite.synchronous = synchronous;
     {
@@ -341,7 +341,7 @@ TEST(SqliteEngine, CheckpointIsDurableWhileAnOldReadViewIsOpen) {
 // With a rollback journal a view reads a copy of the database. SQLite frees
 // pages while it copies, and its cache is too small to keep them.
 TEST(SqliteEngine, ALargeDatabaseCanBeCopiedWithASmallCache) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   EngineOptions options = OptionsFor(JournalMode::kPersist);
   options.sqlite.page_bytes = 8 << 10;
   options.sqlite.cache_bytes = 8 << 10;
@@ -376,7 +376,7 @@ TEST(SqliteEngine, ALargeDatabaseCanBeCopiedWithASmallCache) {
 TEST(SqliteEngine, ReadViewCopyAfterAFailedRollbackKeepsTheJournal) {
   for (const JournalMode mode :
        {JournalMode::kDelete, JournalMode::kTruncate, JournalMode::kPersist}) {
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     EngineBoot boot(&disk, OptionsFor(mode));
     ASSERT_TRUE(boot.Put("k", "old", 1).ok());
     int failures = 2;
@@ -400,7 +400,7 @@ TEST(SqliteEngine, ReadViewCopyAfterAFailedRollbackKeepsTheJournal) {
 }
 
 TEST(SqliteEngine, ReadViewCopiesTheDatabaseOnlyIfAWriteFollows) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   EngineBoot boot(&disk, OptionsFor(JournalMode::kTruncate));
   for (std::uint64_t seq = 1; seq <= 200; ++seq) {
     ASSERT_TRUE(boot.Put("k" + std::to_string(seq), "old", seq).ok());
@@ -425,7 +425,7 @@ TEST(SqliteEngine, DeletedReadViewCopiesDoNotFillTheDisk) {
 }
 
 TEST(SqliteEngine, NothingIsCommittedBeforeTheLogIsDurable) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   EngineOptions options = OptionsFor(JournalMode::kWal);
   options.journal = false;
   std::vector<SequenceNumber> asked;
@@ -445,7 +445,7 @@ TEST(SqliteEngine, NothingIsCommittedBeforeTheLogIsDurable) {
 }
 
 TEST(SqliteEngine, CorruptPagesAreReportedAsDataLoss) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   const EngineOptions options = OptionsFor(JournalMode::kWal);
   {
     EngineBoot boot(&disk, options);
@@ -516,7 +516,7 @@ TEST(SqliteEngine, StartupToleratesAWalHeaderRevertingAfterAFailedSync) {
 
 // A page that became free may have been torn by a power loss before.
 TEST(SqliteEngine, ScrubSkipsFreePages) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   const std::string path = "/n1/data/sqlite.db";
   EngineBoot boot(&disk, OptionsFor(JournalMode::kTruncate));
   std::uint64_t seq = 0;
@@ -549,7 +549,7 @@ TEST(SqliteEngine, ScrubSkipsFreePages) {
 // SQLite ends its log at the first damaged frame, and all commits behind it
 // would be missing without an error.
 TEST(SqliteEngine, WalCorruptionIsReportedAfterAPowerLoss) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   const EngineOptions options = OptionsFor(JournalMode::kWal);
   {
     EngineBoot boot(&disk, options);

@@ -187,13 +187,13 @@ class EngineBoot {
   }
 
   StorageEngine& engine() { return *engine_; }
-  testing::TestNode& node() { return node_; }
+  fakes::TestNode& node() { return node_; }
   bool opened() const { return report_.ok(); }
   const absl::Status& status() const { return report_.status(); }
   const RecoveryReport& report() const { return *report_; }
 
  private:
-  testing::TestNode node_;
+  fakes::TestNode node_;
   Nanos awaited_cpu_ = 0;
   std::unique_ptr<StorageEngine> engine_;
   absl::StatusOr<RecoveryReport> report_ = absl::UnknownError("not opened");

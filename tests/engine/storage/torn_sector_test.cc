@@ -18,7 +18,7 @@ std::string ValueNumber(std::uint64_t n) {
 }
 
 // Boots twice, and writes in each life. Returns the last acknowledged write.
-std::uint64_t WriteAcrossRestart(testing::FakeDisk* disk,
+std::uint64_t WriteAcrossRestart(fakes::FakeDisk* disk,
                                  const EngineOptions& options) {
   std::uint64_t n = 0;
   for (int life = 0; life < 2; ++life) {
@@ -39,7 +39,7 @@ std::uint64_t WriteAcrossRestart(testing::FakeDisk* disk,
 
 void ExpectNoLossAtAnyCrashPoint(const EngineOptions& options) {
   for (std::uint64_t point = 0;; ++point) {
-    testing::FakeDisk disk;
+    fakes::FakeDisk disk;
     disk.set_device(kTearingDevice);
     disk.FreezeAt(point);
     const std::uint64_t acknowledged = WriteAcrossRestart(&disk, options);
@@ -75,7 +75,7 @@ TEST(TornSectors, SqliteLosesNoWriteWithAnyJournalMode) {
 // SQLite reads all pages of a sector before it changes one, even free pages
 // that have no checksum.
 TEST(TornSectors, SqlitePageSizeEqualsThePhysicalSectorSize) {
-  testing::FakeDisk disk;
+  fakes::FakeDisk disk;
   disk.set_device(kTearingDevice);
   WriteAcrossRestart(&disk, SmallOptions("sqlite", /*journal=*/true, 2000));
   EXPECT_EQ(sqlite::PageBytesOf(disk.Contents("/n1/data/sqlite.db")),

@@ -74,7 +74,7 @@ class StorageWalks : public ::testing::TestWithParam<std::string> {
     return SmallOptions(GetParam(), /*journal=*/true,
                         /*checkpoint_bytes=*/2000);
   }
-  testing::FakeDisk disk_;
+  fakes::FakeDisk disk_;
 };
 
 TEST_P(StorageWalks, IteratorsMatchAnOrderedMapDuringWrites) {

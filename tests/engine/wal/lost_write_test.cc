@@ -66,9 +66,9 @@ class WalOnLossyDisk {
   std::unique_ptr<env::FileSystem> files_;
 };
 
-class LostWrites : public ::testing::TestWithParam<sim::DiskOp> {};
+class LostWalWrites : public ::testing::TestWithParam<sim::DiskOp> {};
 
-TEST_P(LostWrites, EveryMissingWalRecordIsReported) {
+TEST_P(LostWalWrites, EveryMissingWalRecordIsReported) {
   int reported = 0;
   bool lost = true;
   for (std::uint64_t nth = 0; lost; ++nth) {
@@ -93,7 +93,7 @@ TEST_P(LostWrites, EveryMissingWalRecordIsReported) {
   EXPECT_GT(reported, 0);
 }
 
-INSTANTIATE_TEST_SUITE_P(Kinds, LostWrites,
+INSTANTIATE_TEST_SUITE_P(Kinds, LostWalWrites,
                          ::testing::Values(sim::DiskOp::kLoseWrite,
                                            sim::DiskOp::kMisdirect),
                          [](const auto& kind) {
@@ -102,7 +102,7 @@ INSTANTIATE_TEST_SUITE_P(Kinds, LostWrites,
                                       : "Lost";
                          });
 
-TEST(LostWrites, LostLastWalRecordLooksLikeATornTail) {
+TEST(LostWalWrites, LostLastWalRecordLooksLikeATornTail) {
   bool missing = false;
   bool lost = true;
   for (std::uint64_t nth = 0; lost; ++nth) {
@@ -140,8 +140,8 @@ TEST(MisdirectedRead, WalRecoveryLosesNoRecord) {
 
 // The first start after the loss begins a new segment. That must not hide the
 // loss from later starts.
-TEST(LostWrites, UnreadableWalHeaderIsReportedAtEveryStartup) {
-  testing::FakeDisk disk;
+TEST(LostWalWrites, UnreadableWalHeaderIsReportedAtEveryStartup) {
+  fakes::FakeDisk disk;
   WalBoot(&disk).Put("lost");
   const std::string path = "/wal/" + SegmentFileName(SegmentNumber{1});
   std::string bytes = disk.Contents(path);

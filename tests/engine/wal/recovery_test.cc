@@ -19,7 +19,7 @@
 namespace wringer::wal {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 using Records = std::vector<std::string>;
 
 constexpr std::size_t kRecords = 5;
@@ -227,7 +227,7 @@ TEST_F(WalSegmentsTest, SegmentOfAnotherWalIsNotReplayed) {
   // A WAL with the same file names but another id.
   FakeDisk other;
   {
-    testing::TestNode node(&other, /*seed=*/99);
+    fakes::TestNode node(&other, /*seed=*/99);
     MemoryListener listener;
     MemorySink sink;
     Wal wal({.segment = kSegmentHeaderBytes + 40}, kWalDirectory, node.env(),

@@ -17,9 +17,9 @@
 namespace wringer::wal {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
-constexpr std::size_t kRecords = 5;
+constexpr std::size_t kAppendedRecords = 5;
 constexpr std::size_t kSubsetsMax = 48;
 
 WalOptions SmallSegments(SyncPolicy sync) {
@@ -68,7 +68,7 @@ void ForEachImage(const FakeDisk& disk, std::uint64_t seed, Check check) {
 void ExpectPrefix(const MemorySink& sink, std::size_t at_least) {
   ASSERT_TRUE(sink.corruption.empty()) << "damage without a media fault";
   ASSERT_GE(sink.records.size(), at_least) << "a promised record is gone";
-  ASSERT_LE(sink.records.size(), kRecords);
+  ASSERT_LE(sink.records.size(), kAppendedRecords);
   for (std::size_t i = 0; i < sink.records.size(); ++i) {
     ASSERT_EQ(sink.records[i], NumberedRecord(i));
   }
@@ -87,7 +87,7 @@ class WalCrash : public ::testing::TestWithParam<SyncPolicy> {
 
 void ExpectPrefixAtEveryCrashPoint(const WalOptions& options) {
   FakeDisk whole;
-  ASSERT_EQ(Workload(&whole, options), kRecords);
+  ASSERT_EQ(Workload(&whole, options), kAppendedRecords);
   const std::uint64_t mutations = whole.mutations();
   for (std::uint64_t k = 0; k <= mutations; ++k) {
     FakeDisk disk;
@@ -176,7 +176,7 @@ TEST_P(WalCrash, CrashDuringSegmentDeletionLeavesNoGap) {
   const auto drop_all = [&](FakeDisk* disk) {
     WalBoot boot(disk, SmallSegments(GetParam()));
     if (!boot.opened()) return;
-    for (std::size_t i = 0; i < 3 * kRecords; ++i) boot.Put(NumberedRecord(i));
+    for (std::size_t i = 0; i < 3 * kAppendedRecords; ++i) boot.Put(NumberedRecord(i));
     boot.wal().SubmitDropBefore(boot.wal().submitted_lsn());
     boot.Wait(kMillisecond);
   };
@@ -208,7 +208,7 @@ TEST(WalCrashSweep, DetectsAPlantedMissingDirectorySync) {
   {
     WalBoot boot(&disk, options);
     boot.Switch(Mutant::kWalNoDirectorySync);
-    for (std::size_t i = 0; i < kRecords; ++i) boot.Put(NumberedRecord(i));
+    for (std::size_t i = 0; i < kAppendedRecords; ++i) boot.Put(NumberedRecord(i));
     reported = boot.reported();
   }
   bool lost = false;

@@ -11,7 +11,7 @@
 namespace wringer::wal {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 using Records = std::vector<std::string>;
 
 // Fails the next `n` calls of one kind.
@@ -281,7 +281,7 @@ TEST(WalMutants, StoppingAtACorruptRecordSilentlyDropsLaterOnes) {
     std::string bytes = disk.Contents(path);
     bytes[kSegmentHeaderBytes + 30] ^= 1;  // in the second record
     disk.SetContents(path, bytes);
-    testing::TestNode node(&disk);
+    fakes::TestNode node(&disk);
     node.world().mutant_on[std::size_t(Mutant::kWalStopAtCorruptMiddle)] = on;
     const Seen seen = Look(&disk);
     EXPECT_EQ(seen.sink.corruption.empty(), on);
@@ -300,7 +300,7 @@ TEST(WalMutants, AppendAfterTornTailLeavesGarbageInTheMiddle) {
     const std::string path = "/wal/wal-00000001.seg";
     disk.SetContents(path, disk.Contents(path) + "torn");
     {
-      testing::TestNode node(&disk);
+      fakes::TestNode node(&disk);
       node.world().mutant_on[std::size_t(Mutant::kWalAppendAfterTornTail)] = on;
       MemoryListener listener;
       MemorySink sink;

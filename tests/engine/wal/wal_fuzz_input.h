@@ -28,8 +28,8 @@ inline std::string FuzzRecord(std::uint64_t n) {
 }
 
 // Three segments of four records. All are sealed and store the durable LSN.
-inline std::unique_ptr<testing::FakeDisk> FuzzBase() {
-  auto disk = std::make_unique<testing::FakeDisk>();
+inline std::unique_ptr<fakes::FakeDisk> FuzzBase() {
+  auto disk = std::make_unique<fakes::FakeDisk>();
   WR_CHECK(disk->MakeDirectory(kFuzzDirectory).ok());
   Lsn lsn;
   for (std::uint64_t s = 1; s <= 3; ++s) {
@@ -53,7 +53,7 @@ inline std::unique_ptr<testing::FakeDisk> FuzzBase() {
   return disk;
 }
 
-inline void FuzzEdit(testing::FakeDisk* disk, Slice step) {
+inline void FuzzEdit(fakes::FakeDisk* disk, Slice step) {
   const auto files = disk->Files();
   if (files.empty()) return;
   const auto byte = [&](std::size_t i) {
@@ -119,14 +119,14 @@ inline void RunWalFuzzInput(Slice input) {
   if (input.empty()) return;
   const bool script = (input[0] & 1) != 0;
   input.remove_prefix(1);
-  std::unique_ptr<testing::FakeDisk> disk;
+  std::unique_ptr<fakes::FakeDisk> disk;
   if (script) {
     disk = FuzzBase();
     for (; input.size() >= 5; input.remove_prefix(5)) {
       FuzzEdit(disk.get(), input.substr(0, 5));
     }
   } else {
-    disk = std::make_unique<testing::FakeDisk>();
+    disk = std::make_unique<fakes::FakeDisk>();
     WR_CHECK(disk->MakeDirectory(kFuzzDirectory).ok());
     disk->SetContents("/wal/wal-00000001.seg",
                       std::string(input.data(), input.size()));

@@ -10,7 +10,7 @@
 namespace wringer::wal {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 using Records = std::vector<std::string>;
 
 // A power loss that loses everything unsynced.
@@ -340,7 +340,7 @@ TEST(Wal, CallbacksRunInSubmissionOrderWithRecords) {
 
 TEST(Wal, ClosingWithoutACrashStopsTheWriter) {
   FakeDisk disk;
-  testing::TestNode node(&disk);
+  fakes::TestNode node(&disk);
   MemoryListener listener;
   auto wal =
       std::make_unique<Wal>(WalOptions{}, kWalDirectory, node.env(), &listener);

@@ -87,7 +87,7 @@ class WalBoot {
   }
 
   Wal& wal() { return *wal_; }
-  testing::TestNode& node() { return node_; }
+  fakes::TestNode& node() { return node_; }
   MemoryListener& listener() { return listener_; }
   const MemorySink& sink() const { return sink_; }
   const absl::StatusOr<RecoveredWal>& found() const { return found_; }
@@ -97,7 +97,7 @@ class WalBoot {
   }
 
  private:
-  testing::TestNode node_;
+  fakes::TestNode node_;
   MemoryListener listener_;
   MemorySink sink_;
   std::unique_ptr<Wal> wal_;

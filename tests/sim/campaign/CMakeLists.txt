@@ -14,11 +14,6 @@ wringer_test(
     swarm_settings_test.cc
     swarm_test.cc
     tally_test.cc
-  ALONE
-    site_targeting_test.cc
-    swarm_settings_test.cc
-    situations_test.cc
-    swarm_test.cc
   DEPS
     sim_kv_doctor sim_campaign sim_sweep
     sim_scenario

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::uint64_t kDraws = 1'000;
 
-Scenario Drawn(std::uint64_t seed) { return DrawSwarm(seed); }
+Scenario DrawnScenario(std::uint64_t seed) { return DrawSwarm(seed); }
 
 // The run that `wringer fuzz` without a file generates for these values of
 // --set.
@@ -39,7 +39,7 @@ Scenario DrawnWith(const std::vector<std::string>& settings,
 
 TEST(Swarm, SameSeedGeneratesTheSameScenario) {
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    EXPECT_EQ(Drawn(seed), Drawn(seed));
+    EXPECT_EQ(DrawnScenario(seed), DrawnScenario(seed));
   }
 }
 
@@ -64,7 +64,7 @@ TEST(Swarm, EveryGeneratedScenarioPassesValidation) {
 TEST(Swarm, SessionLimitExceedsHalfTheNumberOfClients) {
   int scarce = 0;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario drawn = Drawn(seed);
+    const Scenario drawn = DrawnScenario(seed);
     EXPECT_GT(2 * Kv(drawn.cluster).sessions, drawn.workload.clients) << seed;
     scarce += Kv(drawn.cluster).sessions < drawn.workload.clients;
   }
@@ -96,7 +96,7 @@ TEST(Swarm, OverridingOneSettingLeavesOtherSettingsUnchanged) {
 TEST(Swarm, NeverGeneratesDirectIoOnAHardDisk) {
   std::set<DiskDevice> direct;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario s = Drawn(seed);
+    const Scenario s = DrawnScenario(seed);
     if (Kv(s).storage.lsm.direct_io || Kv(s).storage.btree.direct_io) {
       direct.insert(s.disk.device);
     }
@@ -132,7 +132,7 @@ TEST(Swarm, GeneratedClockDriftIsSafeForConfiguredLeaseReads) {
 TEST(Swarm, GeneratesDiskWipesForEveryReplicatedModel) {
   std::set<ReplicationModel> models;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario drawn = Drawn(seed);
+    const Scenario drawn = DrawnScenario(seed);
     for (const FaultSpec& fault : drawn.faults.timeline) {
       if (fault.kind != FaultKind::kWipe) continue;
       models.insert(Kv(drawn).replication.model);
@@ -147,7 +147,7 @@ TEST(Swarm, GeneratesEveryKindOfFaultTrigger) {
   std::set<FaultTrigger::Kind> kinds;
   std::set<FaultEvent> events;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+    for (const FaultSpec& fault : DrawnScenario(seed).faults.timeline) {
       kinds.insert(fault.trigger.kind);
       events.insert(fault.trigger.event);
     }
@@ -165,7 +165,7 @@ TEST(Swarm, GeneratesFaultsThatTargetANewlyElectedLeader) {
   const Target leader = Target::Of(Role::kLeader);
   int aimed = 0;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+    for (const FaultSpec& fault : DrawnScenario(seed).faults.timeline) {
       aimed +=
           fault.trigger.node == leader && fault.nodes == std::vector{leader};
     }
@@ -178,7 +178,7 @@ TEST(Swarm, GeneratesDiskCorruptionOnlyIfTheWalIsSynced) {
   std::size_t rot = 0;
   std::size_t unreadable = 0;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario drawn = Drawn(seed);
+    const Scenario drawn = DrawnScenario(seed);
     for (const FaultSpec& fault : drawn.faults.timeline) {
       rot += fault.kind == FaultKind::kBitRot;
       unreadable += fault.kind == FaultKind::kBadSector;
@@ -198,7 +198,7 @@ TEST(Swarm, GeneratesDiskCorruptionOnlyIfTheWalIsSynced) {
 TEST(Swarm, NeverCombinesWalBitRotWithClockFreezesOrIoErrors) {
   std::size_t rotten = 0;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario drawn = Drawn(seed);
+    const Scenario drawn = DrawnScenario(seed);
     bool rots = false;
     bool freezes = drawn.faults.random.has_value() &&
                    drawn.faults.random->clock_freeze.weight +
@@ -232,7 +232,7 @@ TEST(Swarm, LostWriteFaultsAreOptInAndFollowedByPowerLoss) {
     if (end == 0) continue;
     ++lost;
     EXPECT_GT(unplugged, end) << seed;
-    for (const FaultSpec& fault : Drawn(seed).faults.timeline) {
+    for (const FaultSpec& fault : DrawnScenario(seed).faults.timeline) {
       EXPECT_NE(fault.kind, FaultKind::kLostWrite) << seed;
     }
   }
@@ -305,7 +305,7 @@ TEST(Swarm, FaultsThatTheDesignCannotTolerateAreOptIn) {
   options.beyond_tolerance = true;
   bool beyond_has_one = false;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    EXPECT_FALSE(HasDeadlyKind(Drawn(seed))) << seed;
+    EXPECT_FALSE(HasDeadlyKind(DrawnScenario(seed))) << seed;
     beyond_has_one |= HasDeadlyKind(DrawSwarm(seed, options));
   }
   EXPECT_TRUE(beyond_has_one);
@@ -315,7 +315,7 @@ TEST(Swarm, FaultsThatTheDesignCannotTolerateAreOptIn) {
 TEST(Swarm, EveryFeatureAppearsInAtLeastOnePercentOfRuns) {
   std::map<std::string, std::uint64_t> runs;
   for (std::uint64_t seed = 1; seed <= kDraws; ++seed) {
-    const Scenario s = Drawn(seed);
+    const Scenario s = DrawnScenario(seed);
     const WorkloadSpec& load = s.workload;
     const bool transactions = load.mix.has_transactions();
     ++runs[s.tags.back()];
@@ -376,7 +376,7 @@ TEST(Swarm, OpenLoopRateStaysWithinHardDiskCapacity) {
 TEST(Swarm, GeneratesEveryReplicationModel) {
   std::set<ReplicationModel> models;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    models.insert(Kv(Drawn(seed)).replication.model);
+    models.insert(Kv(DrawnScenario(seed)).replication.model);
   }
   EXPECT_EQ(models.size(), 4u);
 }
@@ -384,7 +384,7 @@ TEST(Swarm, GeneratesEveryReplicationModel) {
 // Written out, with every fault the nemesis drew, it is the same run.
 TEST(Swarm, DumpedScenarioReplaysWithTheSameDigest) {
   for (std::uint64_t seed = 1; seed <= 50; ++seed) {
-    Scenario drawn = Drawn(seed);
+    Scenario drawn = DrawnScenario(seed);
     RunOptions options;
     options.seed = seed;
     const auto straight = sim::Run(drawn, options);

@@ -15,14 +15,14 @@ endforeach()
 foreach(path ${stored_scenarios})
   file(RELATIVE_PATH name ${CMAKE_SOURCE_DIR}/scenarios ${path})
   string(REPLACE ".toml" "" name ${name})
-  add_test(NAME scenario/${name} COMMAND wringer run ${path})
+  wringer_add_test(NAME scenario/${name} COMMAND wringer run ${path})
   set_tests_properties(scenario/${name} PROPERTIES LABELS sim)
 endforeach()
 
 # Two runs of the same seed are equal.
 foreach(name smoke/three_nodes gallery/async-failover gallery/sync-failover)
-  add_test(NAME twice/${name}
-           COMMAND wringer run --twice ${CMAKE_SOURCE_DIR}/scenarios/${name}.toml)
+  wringer_add_test(NAME twice/${name}
+                   COMMAND wringer run --twice ${CMAKE_SOURCE_DIR}/scenarios/${name}.toml)
   set_tests_properties(twice/${name} PROPERTIES LABELS sim)
 endforeach()
 
@@ -31,7 +31,7 @@ endforeach()
 # unittest prints the reason for each case that it skips.
 function(wringer_cli_test name)
   cmake_parse_arguments(ARG "NEEDS_GUESTS" "" "" ${ARGN})
-  add_test(
+  wringer_add_test(
     NAME sim_${name}_test
     COMMAND
       $<IF:$<BOOL:${ARG_NEEDS_GUESTS}>,$<TARGET_FILE:with_guests>,env> python3

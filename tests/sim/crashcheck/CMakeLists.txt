@@ -6,7 +6,7 @@ wringer_test(
 # Our own server, tested like any other program: a power loss at every moment of
 # four writes, as the file systems of most people allow it.
 set(server "sh '${CMAKE_SOURCE_DIR}/scenarios/crashcheck/wringerd.sh'")
-add_test(
+wringer_add_test(
   NAME wringerd_power_loss
   COMMAND
     ${CMAKE_COMMAND} -E env WRINGERD=$<TARGET_FILE:wringerd>

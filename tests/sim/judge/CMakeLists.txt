@@ -6,27 +6,27 @@ target_compile_options(broken_store PRIVATE -Og -g0)
 
 set(matrix python3 ${CMAKE_CURRENT_SOURCE_DIR}/matrix_test.py
            $<TARGET_FILE:wringer> $<TARGET_FILE:broken_store>)
-add_test(NAME sim_judge_matrix_library_test COMMAND ${matrix} library)
+wringer_add_test(NAME sim_judge_matrix_library_test COMMAND ${matrix} library)
 set_tests_properties(sim_judge_matrix_library_test PROPERTIES LABELS sim)
 foreach(system programs maelstrom)
-  add_test(NAME sim_judge_matrix_${system}_test COMMAND with_guests ${matrix} ${system})
+  wringer_add_test(NAME sim_judge_matrix_${system}_test COMMAND with_guests ${matrix} ${system})
   set_tests_properties(sim_judge_matrix_${system}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
 endforeach()
 
-add_test(NAME sim_endings_library_test
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endings_test.py $<TARGET_FILE:broken_store>)
+wringer_add_test(NAME sim_endings_library_test
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/endings_test.py $<TARGET_FILE:broken_store>)
 set_tests_properties(sim_endings_library_test PROPERTIES LABELS sim)
 
-add_test(NAME sim_harmless_faults_test
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/harmless_faults_test.py
-                 $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR})
+wringer_add_test(NAME sim_harmless_faults_test
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/harmless_faults_test.py
+                         $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR})
 set_tests_properties(sim_harmless_faults_test PROPERTIES LABELS sim)
 
 set(contract python3 ${CMAKE_CURRENT_SOURCE_DIR}/contract_test.py)
-add_test(NAME sim_contract_kv_test COMMAND ${contract} $<TARGET_FILE:wringer> kv)
-add_test(NAME sim_contract_library_test COMMAND ${contract} $<TARGET_FILE:broken_store> library)
+wringer_add_test(NAME sim_contract_kv_test COMMAND ${contract} $<TARGET_FILE:wringer> kv)
+wringer_add_test(NAME sim_contract_library_test COMMAND ${contract} $<TARGET_FILE:broken_store> library)
 set_tests_properties(sim_contract_kv_test sim_contract_library_test PROPERTIES LABELS sim)
 foreach(system programs maelstrom)
-  add_test(NAME sim_contract_${system}_test COMMAND with_guests ${contract} $<TARGET_FILE:wringer> ${system})
+  wringer_add_test(NAME sim_contract_${system}_test COMMAND with_guests ${contract} $<TARGET_FILE:wringer> ${system})
   set_tests_properties(sim_contract_${system}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
 endforeach()

@@ -13,7 +13,7 @@
 namespace wringer::sim {
 namespace {
 
-const WorkerPool::TickCallback kGoOn = [] { return true; };
+const WorkerPool::TickCallback kKeepWorking = [] { return true; };
 
 // The worker is killed while it is idle, as may happen between two phases of a
 // campaign.
@@ -27,7 +27,7 @@ TEST(WorkerPool, AnIdleWorkerThatWasKilledIsReplaced) {
   };
   std::string first;
   std::string second;
-  pool.Run(next, [&](const JobResult& r) { first = r.output; }, kGoOn);
+  pool.Run(next, [&](const JobResult& r) { first = r.output; }, kKeepWorking);
   ASSERT_EQ(::kill(std::stoi(first), SIGKILL), 0);
   ::usleep(50'000);
   left = 1;
@@ -37,7 +37,7 @@ TEST(WorkerPool, AnIdleWorkerThatWasKilledIsReplaced) {
         EXPECT_EQ(r.outcome, JobOutcome::kCompleted);
         second = r.output;
       },
-      kGoOn);
+      kKeepWorking);
   EXPECT_FALSE(second.empty());
   EXPECT_NE(first, second);
 }
@@ -64,7 +64,7 @@ JobOutcome FateOf(const WorkerPool::JobFunction& work) {
       [&]() -> std::optional<std::uint64_t> {
         return left-- > 0 ? std::optional<std::uint64_t>(1) : std::nullopt;
       },
-      [&](const JobResult& r) { fate = r.outcome; }, kGoOn);
+      [&](const JobResult& r) { fate = r.outcome; }, kKeepWorking);
   return fate;
 }
 
@@ -122,7 +122,7 @@ TEST(WorkerPool, TimedOutJobCanReportWhyItHung) {
   std::uint64_t next = 0;
   std::vector<JobResult> results;
   pool.Run([&] { return next < 2 ? std::optional(next++) : std::nullopt; },
-           [&](const JobResult& result) { results.push_back(result); }, kGoOn);
+           [&](const JobResult& result) { results.push_back(result); }, kKeepWorking);
   ASSERT_EQ(results.size(), 2u);
   EXPECT_EQ(results[0].outcome, JobOutcome::kHung);
   EXPECT_EQ(HangExplanation(results[0]), "it spins");

@@ -13,7 +13,7 @@ using reports::CheckResult;
 using reports::CheckStatus;
 
 // What the answers of clients show: another one of the kept values was read.
-std::vector<CheckResult> Seen() {
+std::vector<CheckResult> LossesSeen() {
   CheckResult lost{.id = "lost-acks"};
   lost.Add({});
   lost.Add({});
@@ -21,7 +21,7 @@ std::vector<CheckResult> Seen() {
 }
 
 TEST(LostAckCheck, PassesIfNoWriteWasLostToAConflict) {
-  std::vector<CheckResult> checks = Seen();
+  std::vector<CheckResult> checks = LossesSeen();
   AdjustForWriteConflicts({.acknowledged = 9, .lost = 0}, &checks);
   EXPECT_EQ(checks[1].status, CheckStatus::kHolds);
   EXPECT_EQ(checks[1].violations, 0u);
@@ -30,7 +30,7 @@ TEST(LostAckCheck, PassesIfNoWriteWasLostToAConflict) {
 }
 
 TEST(LostAckCheck, CountsWritesLostToConflicts) {
-  std::vector<CheckResult> checks = Seen();
+  std::vector<CheckResult> checks = LossesSeen();
   AdjustForWriteConflicts({.acknowledged = 9, .lost = 4}, &checks);
   EXPECT_EQ(checks[1].status, CheckStatus::kViolated);
   EXPECT_EQ(checks[1].violations, 4u);

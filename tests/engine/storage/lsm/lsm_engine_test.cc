@@ -12,7 +12,7 @@
 namespace wringer::storage {
 namespace {
 
-using testing::FakeDisk;
+using fakes::FakeDisk;
 
 EngineOptions LsmOptions(bool journal = true) {
   return SmallOptions("lsm", journal, /*checkpoint_bytes=*/1500);

@@ -41,7 +41,7 @@ class ManifestTest : public ::testing::Test {
   }
   std::string bytes() const { return disk_.Contents("/db/manifest"); }
 
-  testing::FakeDisk disk_;
+  fakes::FakeDisk disk_;
   TableContext space_;
   Manifest manifest_;
 };

@@ -76,7 +76,7 @@ class LsmTablesTest : public ::testing::Test {
   struct FreeCpu : env::Cpu {
     void Charge(Nanos) override {}
   } cpu_;
-  testing::FakeDisk disk_;
+  fakes::FakeDisk disk_;
   std::shared_ptr<TableContext> space_;
 };
 

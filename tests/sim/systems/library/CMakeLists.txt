@@ -16,12 +16,12 @@ foreach(source IN LISTS sources)
   target_compile_definitions(${example}_fixed PRIVATE FIXED)
 endforeach()
 
-add_test(NAME sim_tutorial_test
-         COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py
-                 ${CMAKE_CURRENT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
+wringer_add_test(NAME sim_tutorial_test
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/tutorial_test.py
+                         ${CMAKE_CURRENT_BINARY_DIR} ${PROJECT_SOURCE_DIR})
 set_tests_properties(sim_tutorial_test PROPERTIES LABELS sim)
 
-add_test(
+wringer_add_test(
   NAME sim_outside_test
   COMMAND ${CMAKE_COMMAND} -DBUILD=${PROJECT_BINARY_DIR} -DSOURCE=${PROJECT_SOURCE_DIR}
           -DWORK=${CMAKE_CURRENT_BINARY_DIR}/outside -P

@@ -1,8 +1,9 @@
 # Builds the tutorial's examples in a project outside the tree:
 #
-#   cmake -DBUILD=DIR -DSOURCE=DIR -DWORK=DIR -P outside_test.cmake
+#   cmake [-DBUILD=DIR] -DSOURCE=DIR -DWORK=DIR -P outside_test.cmake
 #
-# They are linked and run, with an installed copy and with add_subdirectory.
+# They are linked with an installed copy of BUILD, and run. Without BUILD, the
+# project compiles the simulator itself, with add_subdirectory.
 function(step expected)
   execute_process(COMMAND ${ARGN} WORKING_DIRECTORY ${WORK} OUTPUT_VARIABLE said
                   ERROR_VARIABLE said RESULT_VARIABLE code)
@@ -28,8 +29,11 @@ function(build_and_run folder)
   endforeach()
 endfunction()
 
-step(0 ${CMAKE_COMMAND} --install ${BUILD} --prefix prefix)
-build_and_run(installed -DCMAKE_PREFIX_PATH=${WORK}/prefix)
-build_and_run(included -DWRINGER_SOURCE=${SOURCE} -DCMAKE_UNITY_BUILD=ON
-              -DCMAKE_UNITY_BUILD_BATCH_SIZE=32 -DWR_PCH=ON)
+if(BUILD)
+  step(0 ${CMAKE_COMMAND} --install ${BUILD} --prefix prefix)
+  build_and_run(installed -DCMAKE_PREFIX_PATH=${WORK}/prefix)
+else()
+  build_and_run(included -DWRINGER_SOURCE=${SOURCE} -DCMAKE_UNITY_BUILD=ON
+                -DCMAKE_UNITY_BUILD_BATCH_SIZE=32 -DWR_PCH=ON)
+endif()
 file(REMOVE_RECURSE ${WORK})

@@ -24,12 +24,13 @@ wringer_test(
   DEPS sim_disk sim_core LABEL sim)
 # The same comparison with the file systems of this machine, if it may mount
 # them.
-add_test(
+wringer_test_command(sim_disk_test disk_test)
+wringer_add_test(
   NAME sim_disk_real_test
   COMMAND
     python3 ${CMAKE_CURRENT_SOURCE_DIR}/real_power_loss.py
     ${CMAKE_SOURCE_DIR}/tests/testdata/power_losses.txt
-    ${CMAKE_CURRENT_BINARY_DIR}/power_losses.txt $<TARGET_FILE:sim_disk_test>
+    ${CMAKE_CURRENT_BINARY_DIR}/power_losses.txt ${disk_test}
     --gtest_filter=Calibration.*)
 set_tests_properties(sim_disk_real_test PROPERTIES LABELS sim)
 wringer_test(

@@ -307,7 +307,7 @@ TEST(NetworkCrash, SendAfterCrashIsDroppedAndReported) {
 
 // ---- determinism ----
 
-std::uint64_t DigestOf(std::uint64_t seed) {
+std::uint64_t DigestOfTraffic(std::uint64_t seed) {
   LinkModel model = Spread(100, 10000);
   model.latency.tail = 500;
   model.loss_ppm = 50'000;
@@ -319,8 +319,8 @@ std::uint64_t DigestOf(std::uint64_t seed) {
 }
 
 TEST(NetworkDeterminism, RunsAreEqualOnlyForEqualSeeds) {
-  EXPECT_EQ(DigestOf(1), DigestOf(1));
-  EXPECT_NE(DigestOf(1), DigestOf(2));
+  EXPECT_EQ(DigestOfTraffic(1), DigestOfTraffic(1));
+  EXPECT_NE(DigestOfTraffic(1), DigestOfTraffic(2));
 }
 
 TEST(NetworkDeterminism, TrafficOnOneLinkDoesNotAffectAnother) {

@@ -13,6 +13,4 @@ wringer_test(
           leaderless/store_mirror_test.cc
           leaderless/overlap_oracle_test.cc leaderless/rebuild_oracle_test.cc
           leaderless/version_oracle_test.cc
-  ALONE durable_log_tracker_test.cc election/majority_oracle_test.cc
-        election/membership_oracle_test.cc
   DEPS sim_oracle)

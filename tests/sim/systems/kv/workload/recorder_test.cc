@@ -8,7 +8,7 @@
 namespace wringer::sim {
 namespace {
 
-class Listener : public WorkloadListener {
+class RecordingListener : public WorkloadListener {
  public:
   void OnWriteAcked(NodeId by) override { acked.push_back(by); }
   std::vector<NodeId> acked;
@@ -50,7 +50,7 @@ struct Bench {
   std::map<std::uint64_t, client::Operation> operations;
   World world;
   reports::History history;
-  Listener listener;
+  RecordingListener listener;
   Recorder recorder;
 };
 

@@ -10,7 +10,7 @@
 namespace wringer::sim {
 namespace {
 
-std::vector<NodeId> Nodes(std::initializer_list<std::uint32_t> numbers) {
+std::vector<NodeId> NodesNumbered(std::initializer_list<std::uint32_t> numbers) {
   std::vector<NodeId> nodes;
   for (const std::uint32_t number : numbers) nodes.push_back(NodeId(number));
   return nodes;
@@ -21,7 +21,7 @@ class MajorityOracleTest : public testing::Test, public FakeProbe {
   explicit MajorityOracleTest(NodeId witness = kNoNode)
       : world_({.seed = 1}),
         log_(&world_),
-        oracle_({.witness = witness}, Nodes({1, 2, 3, 4, 5}), this, &log_,
+        oracle_({.witness = witness}, NodesNumbered({1, 2, 3, 4, 5}), this, &log_,
                 &world_) {
     Voters({1, 2, 3});
   }
@@ -38,8 +38,8 @@ class MajorityOracleTest : public testing::Test, public FakeProbe {
 
   void Voters(std::initializer_list<std::uint32_t> now,
               std::initializer_list<std::uint32_t> next = {}) {
-    status_.voters = Nodes(now);
-    status_.voters_next = Nodes(next);
+    status_.voters = NodesNumbered(now);
+    status_.voters_next = NodesNumbered(next);
     ++status_.voters_version;
   }
   void Lead() {

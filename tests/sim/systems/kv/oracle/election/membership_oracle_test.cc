@@ -14,7 +14,7 @@ namespace {
 
 using NodeList = std::vector<NodeId>;
 
-constexpr NodeId kFirst{1};
+constexpr NodeId kFirstMember{1};
 
 class MembershipOracleTest : public testing::Test, public FakeProbe {
  protected:
@@ -38,7 +38,7 @@ class MembershipOracleTest : public testing::Test, public FakeProbe {
     const replication::LogEntry entry{Term(term), LogIndex(index),
                                       replication::EntryKind::kConfig, payload};
     const std::vector<replication::LogEntry> entries{entry};
-    oracle_.OnAppended({.node = kFirst,
+    oracle_.OnAppended({.node = kFirstMember,
                         .incarnation = {},
                         .previous_term = {},
                         .entries = &entries});
@@ -57,7 +57,7 @@ class MembershipOracleTest : public testing::Test, public FakeProbe {
   }
   std::string Found() {
     status_.last_log = held_.last();
-    oracle_.AfterEvent(kFirst, &status_);
+    oracle_.AfterEvent(kFirstMember, &status_);
     return log_.findings().empty() ? "" : log_.findings().back().text;
   }
 
