@@ -17,8 +17,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [sanitizers, arm64, calibration, coverage, determinism, gallery, headers, non-unity,
-                overload, playground, questions, scripts, swarm, tidy]
+        check: [sanitizers, arm64, calibration, coverage, determinism, gallery, headers, included,
+                non-unity, overload, playground, questions, swarm, test-times, tidy]
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm

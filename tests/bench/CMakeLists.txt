@@ -2,7 +2,7 @@
 # Figures and commands: README.md.
 #
 # They share the libraries of the release build, but are not part of its tests:
-# scripts/benchmarks/bench builds them, and only `ctest -C bench` sees the gates.
+# scripts/benchmarks/bench and `scripts/test --ci` build them, and run the gates.
 
 wringer_benchmark(event_queue_bench SOURCES event_queue_bench.cc DEPS sim_core)
 wringer_benchmark(fiber_bench SOURCES fiber_bench.cc DEPS sim_core)
@@ -21,9 +21,9 @@ wringer_benchmark(transaction_bench SOURCES transaction_bench.cc
 # bench-gate; FEW and MANY operations are the two sizes (instructions.sh).
 # The limits are for g++ 16 -O2, the preset release; PENDING is a size.
 function(wringer_gate name binary workload pending limit)
-  add_test(NAME gate_${name} CONFIGURATIONS bench
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/instructions.sh ${limit}
-                   $<TARGET_FILE:${binary}> ${workload} ${pending} ${ARGN})
+  wringer_add_test(NAME gate_${name} CONFIGURATIONS bench ci
+                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/instructions.sh ${limit}
+                           $<TARGET_FILE:${binary}> ${workload} ${pending} ${ARGN})
   set_tests_properties(gate_${name} PROPERTIES LABELS bench-gate)
 endfunction()
 
@@ -51,19 +51,19 @@ target_link_libraries(gate_query PRIVATE wringer_options engine_query
 wringer_gate(query gate_query query 1000 2170000 1 5)
 
 # Instructions per event of a whole run, with all oracles and checks.
-add_test(NAME gate_whole_run CONFIGURATIONS bench
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/growth.sh 6150
-                 $<TARGET_FILE:wringer> ${CMAKE_CURRENT_SOURCE_DIR}/raft_1000.toml)
+wringer_add_test(NAME gate_whole_run CONFIGURATIONS bench ci
+                 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/growth.sh 6150
+                         $<TARGET_FILE:wringer> ${CMAKE_CURRENT_SOURCE_DIR}/raft_1000.toml)
 set_tests_properties(gate_whole_run PROPERTIES LABELS bench-gate)
 
 # The cost of an event from 3 to 100 nodes: below the growth of log n, 4.19. In
 # `shards` each node has 10 shards.
 foreach(cluster quorum shards)
-  add_test(NAME gate_${cluster}_growth CONFIGURATIONS bench
-           COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/growth.sh 1.6
-                   $<TARGET_FILE:wringer>
-                   ${CMAKE_CURRENT_SOURCE_DIR}/${cluster}_3.toml
-                   ${CMAKE_CURRENT_SOURCE_DIR}/${cluster}_100.toml)
+  wringer_add_test(NAME gate_${cluster}_growth CONFIGURATIONS bench ci
+                   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/growth.sh 1.6
+                           $<TARGET_FILE:wringer>
+                           ${CMAKE_CURRENT_SOURCE_DIR}/${cluster}_3.toml
+                           ${CMAKE_CURRENT_SOURCE_DIR}/${cluster}_100.toml)
   set_tests_properties(gate_${cluster}_growth PROPERTIES LABELS bench-gate)
 endforeach()
 

@@ -109,7 +109,7 @@ class WalGroups {
   const std::uint64_t records_;
   const std::string payload_;
   NullFileSystem files_;
-  testing::TestNode node_{&files_};
+  fakes::TestNode node_{&files_};
   Sink sink_;
   Listener listener_;
   std::unique_ptr<wal::Wal> wal_;

@@ -71,7 +71,7 @@ BENCHMARK(BM_BtreeMapGet);
 
 void BM_MemoryEngineGet(benchmark::State& state) {
   NullFileSystem files;
-  testing::TestNode node(&files);
+  fakes::TestNode node(&files);
   storage::EngineOptions options;
   options.directory = "/data";
   options.journal = false;

@@ -1,6 +1,6 @@
 """All Python files pass ruff, with the rules of ruff.toml.
 
-Debian has no ruff, so the nightly checks install it and call this, not ctest.
+Debian has no ruff, so scripts/checks/new-code installs it and calls this.
 """
 import subprocess
 

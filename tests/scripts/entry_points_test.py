@@ -427,7 +427,7 @@ class Nightly(Machine):
         self.assertIn("-k 0 engine/all sim/all\n", self.calls)
 
     def test_ruff_gets_its_own_conda_environment_and_the_build_keeps_its_compiler(self):
-        self.run_script("scripts/checks/nightly", "scripts")
+        self.run_script("scripts/checks/new-code")
         self.assertRegex(self.calls, r"--prefix \S+/build/tools/ruff-[\d.]+ .* conda-forge ruff=[\d.]+\n")
         self.assertFalse((self.checkout / "build/env").exists())
 
@@ -508,55 +508,27 @@ class DeterminismMatrix(Machine):
 
 
 class Ci(Machine):
-    """.ci/run with steps that are stubs."""
-
-    def setUp(self):
-        super().setUp()
-        for step in ("test", "checks/page-test", "dist/manual", "checks/determinism-matrix", "benchmarks/bench"):
-            self.stub(f"scripts/{step}", f"echo {step} ran")
-        shim = self.bin / "python3"
-        shim.write_text("#!/bin/sh\necho presets looked at\n")
-        shim.chmod(0o755)
-
-    def stub(self, script, body):
-        path = self.checkout / script
-        path.write_text(f"#!/bin/sh\n{body}\n")
-        path.chmod(0o755)
-
-    def test_pipeline_passes_when_all_steps_succeed(self):
-        self.assertEqual(self.run_script(".ci/run"), 0, self.out)
+    def test_all_tests_and_checks_run_once_and_their_exit_code_is_kept(self):
+        self.assertEqual(self.run_script(".ci/run"), 8)
         self.assertIn("clang-22", self.calls)
-        self.assertIn("presets looked at", self.out)
-        self.assertNotIn("FAILED", self.out)
+        self.assertIn(" all ci_programs\n", self.calls)
+        self.assertEqual(self.count("ctest"), 1)
+        self.assertTrue(self.out.endswith(" -C ci\n"), self.out)
+        self.assertNotIn("-LE", self.out)
+        self.assertRegex(self.err, r"packages took \d+ s, the build \d+ s, and the tests \d+ s")
 
-    def test_every_test_runs_once_and_missing_tools_are_failures(self):
-        self.stub("scripts/test", 'echo "tests: $* $WRINGER_REQUIRE_ALL_TOOLS."')
-        self.run_script(".ci/run")
-        self.assertEqual(re.findall(r"(?m)^tests: .*", self.out), ["tests: --all 1."])
+    def test_missing_tools_are_failures_only_in_ci(self):
+        (self.bin / "ctest").write_text('#!/bin/sh\necho "required: $WRINGER_REQUIRE_ALL_TOOLS."\n')
+        self.assertEqual(self.run_script(".ci/run"), 0)
+        self.assertEqual(self.out, "required: 1.\n")
+        self.run_script("scripts/test", "--all")
+        self.assertEqual(self.out, "required: .\n")
 
-    def test_failed_step_fails_the_pipeline_but_later_steps_still_run(self):
-        self.stub("scripts/test", "exit 8")
-        self.assertEqual(self.run_script(".ci/run"), 1)
-        self.assertRegex(self.out, r"FAILED  tests +\d+ s   exit code 8")
-        self.assertRegex(self.out, r"ok      determinism")
-        self.assertIn("presets looked at", self.out)
-
-    def test_failed_benchmark_gate_fails_the_pipeline(self):
-        self.stub("scripts/benchmarks/bench", '[ "$1" = --gates ] && exit 8')
-        self.assertEqual(self.run_script(".ci/run"), 1)
-        self.assertRegex(self.out, r"FAILED  benchmarks +\d+ s   exit code 8")
-
-    def test_digest_mismatch_fails_the_pipeline_and_is_printed(self):
-        self.stub("scripts/checks/determinism-matrix", "echo digests differ; exit 1")
-        self.assertEqual(self.run_script(".ci/run"), 1)
-        self.assertIn("digests differ", self.out)
-
-    def test_failed_package_installation_does_not_abort_later_steps(self):
-        self.install(*BUILD, "python3", "libbenchmark-dev")
+    def test_failed_package_installation_fails_the_pipeline(self):
+        self.install(*BUILD, "python3")
         self.break_tool("apt")
-        self.assertEqual(self.run_script(".ci/run"), 1)
-        self.assertRegex(self.out, r"FAILED  packages .*exit code 5")
-        self.assertIn("determinism-matrix ran", self.out)
+        self.assertEqual(self.run_script(".ci/run"), 5)
+        self.assertEqual(self.count("ctest"), 0)
 
 
 if __name__ == "__main__":

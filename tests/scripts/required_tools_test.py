@@ -35,7 +35,7 @@ class RequiredTools(unittest.TestCase):
         self.assertEqual(outcome("no-such-program", "1"), (0, 2))
 
     def test_ci_installs_each_tool_that_a_test_needs(self):
-        groups = re.search("ensure_packages (.*)", (ROOT / ".ci/run").read_text())[1].split()
+        groups = " ".join(re.findall('groups="(.*)"', (ROOT / "scripts/test").read_text())).split()
         rows = re.findall(r"(?m)^(\w+) +([^\s,]+)", (ROOT / "scripts/lib/packages.txt").read_text())
         installed = {package for group, package in rows if group in groups}
         for path in (ROOT / "tests").rglob("*_test.py"):
