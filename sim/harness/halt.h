@@ -43,6 +43,8 @@ struct Halt {
   // True in the second case. That line may be about anything.
   bool message_is_last_output = false;
   std::vector<std::string> stack{};  // the top frames, the innermost first
+  // Those of the program itself, which identify the crash: at most three.
+  std::vector<std::string> own_frames{};
   // The templates (see LogTemplate) of what the node has printed since its last
   // start.
   std::vector<std::string> log_templates{};

@@ -118,6 +118,7 @@ struct ProcessCrash {
   // The top frames of the crashed thread, the innermost first: function names,
   // or "libc.so.6+0x8aeec" for a function without one.
   std::vector<std::string> stack{};
+  std::vector<std::string> own_frames{};  // see OwnFrames
   // See GuestOptions::crash_directory.
   std::optional<absl::StatusOr<ProcessDump>> dump{};
   // A disk call on its node has failed while this process existed.

@@ -33,23 +33,7 @@ std::optional<std::string> UnlessEmpty(std::string text) {
   return text.empty() ? std::nullopt : std::optional(std::move(text));
 }
 
-// Leaves out the frames that only report an error, because all their callers
-// would share a bucket.
-std::string TopFrames(const std::vector<std::string>& stack) {
-  constexpr std::size_t kFrames = 3;
-  constexpr Slice kAbortFrames[] = {"raise",     "abort", "pthread_kill",
-                                    "assert",    "panic", "fatal",
-                                    "terminate", "throw", "??"};
-  std::vector<Slice> frames;
-  for (const std::string& frame : stack) {
-    const auto names = [name = absl::AsciiStrToLower(frame)](Slice part) {
-      return absl::StrContains(name, part);
-    };
-    if (frames.size() < kFrames && absl::c_none_of(kAbortFrames, names))
-      frames.push_back(frame);
-  }
-  return absl::StrJoin(frames, " < ");
-}
+constexpr Slice kFrameSeparator = " < ";
 
 // "db.c:120" if `text` has a file name with a line number; otherwise empty.
 Slice SourceLocation(Slice text) {
@@ -96,7 +80,8 @@ void AddHaltFields(const Halt& halt, Signature* signature) {
       signature->signal = std::get<ProcessExit::Signal>(status).name;
     }
   }
-  signature->stack = UnlessEmpty(TopFrames(halt.stack));
+  signature->stack =
+      UnlessEmpty(absl::StrJoin(halt.own_frames, kFrameSeparator));
   // The last line before a signal may be about anything. It counts only for an
   // abort, which is deliberate, and only if there is no stack.
   if (signature->signal && halt.message_is_last_output &&
@@ -239,15 +224,17 @@ bool Matches(const Signature& pattern, const Signature& signature) {
     if (!wanted) return true;
     return wanted->empty() ? !found : found && has(*found, *wanted);
   };
-  const auto contains = [](Slice a, Slice b) {
-    return absl::StrContains(a, b);
+  // A crash in a function that the known one calls is another crash.
+  const auto begins_with = [](Slice stack, Slice frames) {
+    return absl::ConsumePrefix(&stack, frames) &&
+           (stack.empty() || stack.starts_with(kFrameSeparator));
   };
   return pattern.rule == signature.rule &&
          (!pattern.exit || pattern.exit == signature.exit) &&
          fits(&Signature::signal, std::equal_to()) &&
          fits(&Signature::fate, std::equal_to()) &&
          fits(&Signature::name, std::equal_to()) &&
-         fits(&Signature::stack, contains) && fits(&Signature::log, HasText);
+         fits(&Signature::stack, begins_with) && fits(&Signature::log, HasText);
 }
 
 bool Matches(const Signature& pattern, const Violation& violation) {

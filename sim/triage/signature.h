@@ -6,7 +6,7 @@
 //
 //   violation             fields besides the rule
 //   exit                  the code; the panic message, or else the last line
-//   crash                 the signal, the top three frames; the panic message
+//   crash                 the signal, Halt::own_frames; the panic message
 //   lost write            its fate (sim/verdict/lost_values.h)
 //   outage                the first line that a node printed since its last
 //                         start, and that none printed before the first fault
@@ -47,8 +47,8 @@ std::vector<Signature> FailingSignatures(const Verdict& verdict);
 Signature ExactPattern(Signature signature);
 
 // True if each field that `pattern` sets is equal; "" stands for an absent one.
-// `stack` and `log` need only be contained, and `log` may be in any line since
-// the node's last start.
+// `stack` may omit the outer frames. `log` need only be contained, in any line
+// since the node's last start.
 bool Matches(const Signature& pattern, const Violation& violation);
 // The same for a failure that is no Violation.
 bool Matches(const Signature& pattern, const Signature& signature);

@@ -12,6 +12,8 @@ namespace {
 
 // A program that lives longer than this after a message has survived it.
 constexpr Nanos kMaxMessageToCrashTime = kSecond;
+// So has one that prints something else after such a pause.
+constexpr Nanos kPauseBetweenMessages = 250 * kMillisecond;
 
 bool IsFatalLine(Slice line) {
   constexpr Slice kMarkers[] = {"panic: ",
@@ -85,8 +87,11 @@ void CrashMessage::Begin(Nanos at, Slice message) {
 
 void CrashMessage::Add(Nanos at, Slice line) {
   if (line.empty()) return;
+  if (at - last_line_at_ >= kPauseBetweenMessages) *this = {};
+  last_line_at_ = at;
   if (absl::EndsWith(line, "Traceback (most recent call last):")) {
     *this = {};
+    last_line_at_ = at;
     in_traceback_ = true;
   } else if (in_traceback_) {
     const std::size_t name = line.rfind(", in ");

@@ -18,7 +18,7 @@ class CrashMessage {
   void Add(Nanos at, Slice line);
 
   // The message, followed by "(in FUNCTION)" if a stack trace was printed.
-  // Empty if there was none shortly before `now`.
+  // Empty if there was none in the last burst of output, shortly before `now`.
   std::string Text(Nanos now) const;
 
  private:
@@ -27,6 +27,7 @@ class CrashMessage {
   std::string message_;
   std::string function_;
   Nanos printed_at_ = 0;
+  Nanos last_line_at_ = 0;
   bool continues_on_next_line_ = false;  // the next line belongs to the message
   bool in_traceback_ = false;  // of Python, which prints the message last
 };

@@ -269,6 +269,7 @@ void GuestDeployment::OnSanitizerReport(
            .at = report->at,
            .message = reports::PrintableText(report->what),
            .stack = PrintableFrames(report->stack),
+           .own_frames = PrintableFrames(report->own_frames.names()),
            .crashed = true,
            .is_sanitizer_report = true});
 }
@@ -352,6 +353,7 @@ void GuestDeployment::OnCrash(const guest::ProcessCrash& crash) {
       HaltOf(crash.node, {reports::PrintableText(crash.program),
                           ProcessExit::Signal{SignalName(crash.signal)}});
   halt.stack = PrintableFrames(crash.stack);
+  halt.own_frames = PrintableFrames(crash.own_frames);
   const std::string what = halt.exit->Text();
   Log(crash.node, absl::StrCat(kHarnessLinePrefix, what));
   for (const std::string& frame : halt.stack)

@@ -37,6 +37,14 @@ Slice FunctionInReport(Slice line) {
   return PrefixBefore(PrefixBefore(line, "("), " ");
 }
 
+// The file in a line of a stack that ends with "(/bin/a+0x11d6)"; else empty.
+Slice FileInReport(Slice line) {
+  const std::size_t offset = line.rfind("+0x");
+  const std::size_t open = line.rfind('(', offset);
+  if (offset == Slice::npos || open == Slice::npos) return {};
+  return line.substr(open + 1, offset - open - 1);
+}
+
 }  // namespace
 
 std::optional<std::string> ParseSanitizerHeadline(Slice line) {
@@ -78,8 +86,12 @@ std::optional<SanitizerReport> SanitizerReader::Add(Nanos at, Slice line) {
   }
   if (!open_report_) return std::nullopt;
   std::vector<std::string>& stack = open_report_->stack;
-  if (const Slice function = FunctionInReport(line); !function.empty())
+  if (const Slice function = FunctionInReport(line); !function.empty()) {
     stack.emplace_back(function);
+    const bool has_name = !function.contains("+0x");
+    open_report_->own_frames.Add(has_name ? function : "", FileInReport(line),
+                                 function);
+  }
   const bool ended = (line.empty() && !stack.empty()) ||
                      stack.size() == kMaxFrames ||
                      ++open_report_lines_ == kMaxLines;

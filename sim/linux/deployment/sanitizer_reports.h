@@ -10,6 +10,7 @@
 
 #include "engine/base/slice.h"
 #include "engine/base/types.h"
+#include "sim/linux/tracer/own_frames.h"
 
 namespace wringer::sim {
 
@@ -18,6 +19,7 @@ struct SanitizerReport {
   std::string what{};  // "AddressSanitizer reported heap-use-after-free"
   // The top functions of its first stack, the innermost first.
   std::vector<std::string> stack{};
+  OwnFrames own_frames{/*is_deliberate=*/true};
 };
 
 // Returns SanitizerReport::what if the line is the first of a report.

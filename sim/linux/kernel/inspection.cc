@@ -1,6 +1,7 @@
 #include "sim/linux/kernel/inspection.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstring>
 #include <filesystem>
 #include <utility>
@@ -17,6 +18,7 @@
 #include "sim/linux/host/unwinder.h"
 #include "sim/linux/kernel/kernel.h"
 #include "sim/linux/tracer/host_io.h"
+#include "sim/linux/tracer/own_frames.h"
 
 namespace wringer::sim::guest {
 namespace {
@@ -129,9 +131,12 @@ void NotifyProcessDying(const Thread& thread, bool crashes) {
 void RecordCrash(const Thread& thread, const std::vector<Frame>& stack) {
   ProcessCrash& crash = thread.process.crash;
   crash.signal = thread.last_signal;
+  OwnFrames own(/*is_deliberate=*/crash.signal == SIGABRT);
   for (const Frame& frame : FramesOfCrash(stack)) {
     if (crash.stack.size() < kCrashFrames) crash.stack.push_back(frame.Name());
+    own.Add(frame.function, frame.file, frame.Name());
   }
+  crash.own_frames = own.names();
   SharedKernelState& run = thread.kernel.shared_state();
   if (!run.crash_directory.empty() &&
       run.dumped_programs

@@ -127,6 +127,7 @@ void Kernel::ReapProcess(Process& process) {
                             .pid = process.id,
                             .signal = signal,
                             .stack = process.crash.stack,
+                            .own_frames = process.crash.own_frames,
                             .dump = process.crash.dump,
                             .after_disk_error = process.after_disk_error});
   }

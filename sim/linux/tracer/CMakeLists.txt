@@ -9,6 +9,7 @@ wringer_library(
     directory_mirror.cc
     host_io.cc
     outside_files.cc
+    own_frames.cc
     printed_acks.cc
     read_set.cc
     read_watcher.cc

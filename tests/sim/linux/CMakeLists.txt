@@ -1,7 +1,8 @@
 wringer_test(sim_guest_network_test SOURCES network_test.cc packet_capture_test.cc
              DEPS sim_guest_client)
 
-wringer_test(sim_image_test SOURCES image_test.cc DEPS sim_image sim_tracer absl::str_format)
+wringer_test(sim_image_test SOURCES image_test.cc own_frames_test.cc
+             DEPS sim_image sim_tracer absl::str_format)
 
 if(NOT TARGET sim_guest_kernel)
   return()  # guests cannot run on this kind of machine

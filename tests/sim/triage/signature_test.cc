@@ -19,7 +19,7 @@ Violation Ended(std::variant<ProcessExit::Code, ProcessExit::Signal> status,
                                     .exit = ProcessExit{"db", status},
                                     .message = last_line,
                                     .message_is_last_output = true,
-                                    .stack = stack,
+                                    .own_frames = stack,
                                     .log_templates = {"opened # files"}});
 }
 
@@ -36,12 +36,9 @@ std::string TextOf(const Violation& violation) {
 
 TEST(FailureSignature, ProcessExitUsesStatusAndStackOrLastLogLine) {
   EXPECT_EQ(
-      TextOf(Ended(ProcessExit::Signal{"SIGABRT"}, "tick 5",
-                   {"raise", "abort", "a", "b", "c", "d"})),
+      TextOf(Ended(ProcessExit::Signal{"SIGABRT"}, "tick 5", {"a", "b", "c"})),
       R"({ rule = "liveness/halt", signal = "SIGABRT", stack = "a < b < c" })");
-  EXPECT_EQ(SignatureOf(Ended(ProcessExit::Signal{"SIGABRT"}, "no term",
-                              {"abort", "??"}))
-                .log,
+  EXPECT_EQ(SignatureOf(Ended(ProcessExit::Signal{"SIGABRT"}, "no term")).log,
             "no term");
   EXPECT_EQ(TextOf(Ended(ProcessExit::Code{2}, "gap at 17")),
             R"({ rule = "liveness/halt", exit = 2, log = "gap at #" })");
@@ -144,7 +141,10 @@ TEST(FailureSignature, PatternMatchesStackAndLogIgnoringNumbers) {
   // The template of a number is empty, which must not match every line.
   for (const char* text : {"gap in", "17"})
     EXPECT_FALSE(Matches({.rule = halt.id, .log = text}, halt)) << text;
-  EXPECT_TRUE(Matches({.rule = halt.id, .stack = "b < c"}, halt));
+  for (const char* frames : {"a", "a < b", "a < b < c"})
+    EXPECT_TRUE(Matches({.rule = halt.id, .stack = frames}, halt)) << frames;
+  for (const char* frames : {"b < c", "a <", "a < b < c < d"})
+    EXPECT_FALSE(Matches({.rule = halt.id, .stack = frames}, halt)) << frames;
   EXPECT_FALSE(Matches({.rule = halt.id, .exit = 2, .log = "opened"}, halt));
 }
 

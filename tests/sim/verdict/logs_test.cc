@@ -118,6 +118,16 @@ TEST(LogSummary, NumberOfEntriesIsBounded) {
   EXPECT_EQ(log.entries()[0].count, 2u);
 }
 
+TEST(CrashMessage, IsOnlyTakenFromTheLastBurstOfOutput) {
+  for (const Nanos pause : {kMillisecond, 800 * kMillisecond}) {
+    CrashMessage crash;
+    crash.Add(kSecond, "panic: no term");
+    crash.Add(kSecond + pause, "goodbye");
+    EXPECT_EQ(crash.Text(kSecond + pause),
+              pause == kMillisecond ? "panic: no term" : "");
+  }
+}
+
 TEST(CrashMessage, IsEmptyIfTheProgramKeptRunning) {
   EXPECT_EQ(MessageIn("serving"), "");
   EXPECT_EQ(MessageIn("FATAL: no such user", 5 * kSecond), "");
