@@ -6,6 +6,7 @@ wringer_library(
     campaign.cc
     known_failures.cc
     parts/part_runner.cc
+    overdue_run.cc
     reached_sites.cc
     record_log.cc
     results_dir.cc

@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
+#include "sim/campaign/overdue_run.h"
 #include "sim/campaign/reached_sites.h"
 #include "sim/explain/remarks.h"
 #include "sim/explain/report/print_run.h"
@@ -214,16 +215,18 @@ RunRecord RunAndJudge(const RunRequest& run) {
   const HostSystem* const host = HostSystemOf(run.scenario);
   const bool measures_coverage = host != nullptr && run.coverage != nullptr;
   if (measures_coverage) host->MeasureCoverage(run.coverage, &options);
-  bool overdue = false;
-  if (host != nullptr) {
-    options.out_of_time = [&overdue] { return overdue = JobIsOverdue(); };
-  }
+  OverdueRun overdue(&options);
   std::optional<SiteCounter> counter;
   if (run.scenario.source.generated && HasProbes(run.scenario))
     counter.emplace(run.scenario, &options);
   const auto result = Run(run.scenario, options);
-  if (overdue) {
+  if (overdue.state() == OverdueRun::State::kHanging)
     AbandonJob(result.ok() ? DescribeBusyThread(run.scenario, *result) : "");
+  if (overdue.state() == OverdueRun::State::kAdvancing) {
+    record.verdict = RunVerdict::kInconclusive;
+    record.summary =
+        "it was still advancing at its limit of real time (run.limits.wall)";
+    return record;
   }
   if (measures_coverage) {
     for (PackageCoverage& one : host->TakeNewCoverage(run.coverage)) {

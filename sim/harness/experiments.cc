@@ -53,6 +53,7 @@ RunOptions OptionsForRerun(const RunOptions& options) {
   RunOptions quiet;
   quiet.seed = options.seed;
   quiet.out_of_time = options.out_of_time;
+  quiet.on_progress = options.on_progress;
   quiet.enables_oracles = false;
   quiet.disabled_fault_kind = options.disabled_fault_kind;
   quiet.replay_line = options.replay_line;

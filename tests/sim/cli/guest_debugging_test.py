@@ -269,11 +269,14 @@ class Functions(Programs):
     def test_busy_thread_is_identified_in_the_sweep_report_of_a_hang(self):
         for limit in ["300ms", "3s", "20s"]:
             code, report = self.sweep_json(self.scenario("exec DEBUGGEE retry"), "--seeds", "1..1", "--run-limit", limit)
+            if code == 4:
+                continue  # it was still starting
             (kind,) = report["buckets"]
             if "work::Compute" in kind["summary"]:
                 break
         self.assertEqual((code, kind["violation"]), (1, "engine/hang"))
         self.assertRegex(kind["summary"], r'n\d, thread 2 "guest_debuggee", function work::Compute .*work::RetryForever')
+        self.assertEqual(test_util.wringer("replay", kind["directory"]).returncode, 4)  # the same limit
 
 
 @test_util.needs("go", "golang-go")

@@ -195,7 +195,8 @@ class Resume(InScratch):
 
     def test_generated_runs_honor_an_explicit_wall_clock_limit(self):
         done = self.fuzz("--seeds", "392..392", "--set", "run.limits.wall=1ms")
-        self.assertIn("✗ hang-", done.stdout)
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertIn("run.limits.wall", done.stdout)
 
     def test_resume_suggests_the_newest_sweep_if_latest_points_to_a_single_run(self):
         self.sweep(self.tiny, "--runs", "1")
@@ -223,19 +224,13 @@ class Resume(InScratch):
         code, doc = self.sweep_json("--resume", self.latest(), "--runs", "133")
         self.assertEqual((code, doc["runs"], doc["resumed"]), (0, 133, 130))
 
-    def test_resume_keeps_the_per_run_timeout_and_a_hang_can_be_replayed(self):
+    def test_resume_keeps_the_per_run_timeout_and_a_long_run_is_no_hang(self):
         self.sweep(self.tiny, "--seeds", "1..1", "--set", "run.length=10min",
                    "--run-limit", "1ms", "--worker-memory", "3GiB", "--runs",
                    "0")
         done = self.sweep("--resume", self.latest())
-        self.assertEqual(done.returncode, 1, done.stdout)
-        self.assertIn("✗ hang-", done.stdout)
-        [line] = [line for line in done.stdout.splitlines()
-                  if " replay " in line]
-        words = shlex.split(line[line.rindex("replay "):])
-        self.assertEqual(test_util.wringer(*words).returncode, 4)  # the same limit
-        again = test_util.wringer(*words, "--until", "100ms", "--set", "run.limits.wall=2min")
-        self.assertEqual(again.returncode, 0, again.stderr)
+        self.assertEqual(done.returncode, 4, done.stdout)
+        self.assertIn("still advancing", done.stdout)
         with open(self.latest("invocation.json"), encoding="utf-8") as file:
             self.assertEqual(json.load(file)["worker_bytes"], 3 << 30)
 
