@@ -1,5 +1,6 @@
 #include "sim/campaign/known_failures.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -10,18 +11,32 @@ namespace {
 
 constexpr Ppm kCertainPpm = 1'000'000;
 
+// The first row of a file is the kept failure. The others only accompany it, so
+// a file applies only if `run_has` its first row.
+template <typename Predicate>
+std::vector<const KnownFailure*> FilesThatApply(
+    std::span<const KnownFailure> known, Predicate run_has) {
+  std::vector<const KnownFailure*> files;
+  for (const KnownFailure& file : known) {
+    if (!file.spec.match.empty() && run_has(file.spec.match.front()))
+      files.push_back(&file);
+  }
+  return files;
+}
+
 // `failure` is a Violation or a Signature.
 template <typename Failure>
 void AddFailure(const Failure& failure, Signature signature,
-                std::span<const KnownFailure> known, RunRecord* record) {
-  const auto file = absl::c_find_if(known, [&](const KnownFailure& one) {
-    return absl::c_any_of(one.spec.match, [&](const Signature& pattern) {
+                const std::vector<const KnownFailure*>& known,
+                RunRecord* record) {
+  const auto file = absl::c_find_if(known, [&](const KnownFailure* one) {
+    return absl::c_any_of(one->spec.match, [&](const Signature& pattern) {
       return Matches(pattern, failure);
     });
   });
   if (file != known.end()) {
-    if (!absl::c_linear_search(record->known, file->path))
-      record->known.push_back(file->path);
+    if (!absl::c_linear_search(record->known, (*file)->path))
+      record->known.push_back((*file)->path);
   } else if (record->signature.rule.empty()) {
     record->signature = std::move(signature);
   } else if (signature != record->signature &&
@@ -42,16 +57,23 @@ void ClassifyFailure(const Verdict& verdict,
                      std::span<const KnownFailure> known, RunRecord* record) {
   if (verdict.failing_violation() == nullptr)
     return ClassifyFailure(*SignatureOf(verdict), known, record);
+  const auto files = FilesThatApply(known, [&](const Signature& kept) {
+    return std::ranges::any_of(verdict.violations, [&](const Violation& one) {
+      return !one.waived && Matches(kept, one);
+    });
+  });
   for (const Violation& violation : verdict.violations) {
     if (!violation.waived)
-      AddFailure(violation, SignatureOf(violation), known, record);
+      AddFailure(violation, SignatureOf(violation), files, record);
   }
   SetVerdict(record);
 }
 
 void ClassifyFailure(const Signature& signature,
                      std::span<const KnownFailure> known, RunRecord* record) {
-  AddFailure(signature, signature, known, record);
+  const auto files = FilesThatApply(
+      known, [&](const Signature& kept) { return Matches(kept, signature); });
+  AddFailure(signature, signature, files, record);
   SetVerdict(record);
 }
 

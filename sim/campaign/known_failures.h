@@ -18,8 +18,8 @@ struct KnownFailure {
 };
 
 // Sets the verdict, the signatures and the known files of a failed run. It is
-// known only if each of its violations matches; otherwise it is filed under the
-// first one that does not.
+// known only if each of its violations matches a file whose first row the run
+// has; otherwise it is filed under the first one that does not.
 void ClassifyFailure(const Verdict& verdict,
                      std::span<const KnownFailure> known, RunRecord* record);
 // The same for a failure that is no Violation, such as a crash of the worker.

@@ -45,6 +45,7 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
                      " has no violation as written; to keep a failure that "
                      "`fuzz` has found, give its name"));
   }
+  if (!is_saved) *match = {ExactPattern(*SignatureOf(run.verdict))};
   std::vector<Verdict> verdicts = {run.verdict};
   const ParseResult original = LoadScenarioFile(
       (fs::path(request.path).parent_path() / kOriginalFile).string(), {});
@@ -74,10 +75,11 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
 std::string KnownTableToml(const CapsuleSpec& saved,
                            const std::vector<Signature>& match) {
   std::string text =
-      "# A run is known if each of its violations matches a row. An omitted "
-      "key matches\n"
-      "# anything, and \"\" only its absence. Delete these keys when the bug "
-      "is fixed.\n"
+      "# The first row of known.match is the known failure. The others are "
+      "accepted only in\n"
+      "# runs that have it, too. An omitted key matches anything, and \"\" "
+      "only its absence.\n"
+      "# Delete these keys when the bug is fixed.\n"
       "known.reason = \"\"  # such as \"issue 123\"\n";
   if (saved.failed_runs > 0 && saved.failed_runs <= saved.runs) {
     absl::StrAppend(

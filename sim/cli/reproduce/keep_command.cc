@@ -6,8 +6,23 @@
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
+#include "sim/triage/files.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::cli {
+namespace {
+
+void PrintCompanions(const std::string& file) {
+  const sim::ParseResult kept = sim::LoadScenarioFile(file, {});
+  if (!kept.ok() || !kept.scenario->known) return;
+  const std::vector<sim::Signature>& rows = kept.scenario->known->match;
+  for (std::size_t i = 1; i < rows.size(); ++i) {
+    PrintStdout(absl::StrCat("In runs with this failure, it also accepts ",
+                             sim::SignatureText(rows[i]), "\n"));
+  }
+}
+
+}  // namespace
 
 int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
   auto scenario = LoadOrPrintError(common, options.scenario, options.settings);
@@ -35,6 +50,7 @@ int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
   }
   for (const std::string& file : *files)
     PrintStdout(absl::StrCat("Wrote ", file, "\n"));
+  if (!common.quiet) PrintCompanions(files->front());
   if (!options.output.empty() || common.quiet) return sim::kHeld;
   PrintStdout(absl::StrCat(
       "It applies to ",

@@ -20,8 +20,7 @@ const Table& LimitsTable() {
       {Value<Count64, &S::events>("events", "max number of simulation events")
            .AtLeast(1),
        Value<DurationCodec, &S::wall>(
-           "wall",
-           "max wall-clock time; a sweep reports a longer run as a hang")
+           "wall", "max wall-clock time; a longer run is inconclusive")
            .AtLeast(1)});
   return kTable;
 }
@@ -442,7 +441,7 @@ const Table& SignatureTable() {
        Value<OptionalCodec<TextCodec>, &S::signal>(
            "signal", "signal that killed the process", "\"SIGSEGV\""),
        Value<OptionalCodec<TextCodec>, &S::stack>(
-           "stack", "text in the top three stack frames",
+           "stack", "the innermost frames of the program, at most three",
            "\"append < commit\""),
        Value<OptionalCodec<TextCodec>, &S::log>(
            "log",
@@ -470,9 +469,9 @@ const Table& KnownFailuresTable() {
            "max_rate",
            "a sweep fails if significantly more of a scenario's runs match",
            "\"15%\""),
-       Rows<&S::match>(
-           "match", SignatureTable,
-           "a run is known if each of its violations matches a row")});
+       Rows<&S::match>("match", SignatureTable,
+                       "the known failure, and then the violations that may "
+                       "accompany it")});
   return kTable;
 }
 

@@ -13,11 +13,13 @@ Signature Assertion(const std::string& name) {
   return {.rule = "safety/always", .name = name};
 }
 
-// Each letter is a false assertion. "a" and "b" are known, and "w" is waived.
+// Each letter is a false assertion. "a" and "b" are known, "c" may accompany
+// "b", and "w" is waived.
 RunRecord Classified(Slice letters) {
   const KnownFailure known[] = {
       {"a.toml", {"", {}, {Assertion("a")}}},
-      {"b.toml", {"", {}, {{"liveness/halt"}, Assertion("b")}}}};
+      {"b.toml",
+       {"", {}, {Assertion("b"), {"liveness/halt"}, Assertion("c")}}}};
   Verdict verdict;
   verdict.expected = "safety/lost-ack";
   verdict.expected_seen = !letters.empty();
@@ -47,6 +49,21 @@ TEST(ClassifyFailure, UsesFirstUnknownViolationAsTheSignature) {
   EXPECT_EQ(record.also, std::vector{Assertion("y")});
   EXPECT_TRUE(record.known.empty());
   EXPECT_EQ(Classified("").signature.rule, kViolationNotSeen);
+}
+
+TEST(ClassifyFailure, CompanionIsKnownOnlyBesideTheKeptFailure) {
+  constexpr Slice kLetters = "cabx";
+  for (unsigned subset = 1; subset < 1u << kLetters.size(); ++subset) {
+    std::string letters;
+    for (std::size_t i = 0; i < kLetters.size(); ++i) {
+      if ((subset >> i) % 2 == 1) letters += kLetters[i];
+    }
+    const bool is_new = letters.contains('x') ||
+                        (letters.contains('c') && !letters.contains('b'));
+    EXPECT_EQ(Classified(letters).verdict,
+              is_new ? RunVerdict::kFailed : RunVerdict::kKnownFailure)
+        << letters;
+  }
 }
 
 // The expected values are from exact sums of the binomial distribution.
