@@ -19,7 +19,7 @@
 #include "absl/strings/strip.h"
 #include "engine/base/hash.h"
 #include "engine/base/status_macros.h"
-#include "sim/campaign/record_log.h"
+#include "sim/triage/files.h"
 
 namespace wringer::sim {
 namespace {
@@ -91,24 +91,7 @@ bool IsUnlocked(const std::string& path) {
   return idle;
 }
 
-// Whether a sweep recorded a failure after it last wrote its findings. This
-// happens if it was killed, or if its parts were never collected.
-bool HasUnreportedFailure(const fs::path& directory) {
-  std::error_code error;
-  if (!fs::exists(directory / "invocation.json", error)) return false;
-  // If summary.json does not exist, `reported` is the earliest possible time.
-  const auto reported = fs::last_write_time(directory / "summary.json", error);
-  bool failed = false;
-  const auto note = [&failed](const RunRecord& record) {
-    failed |= record.verdict == RunVerdict::kFailed;
-  };
-  for (const auto& entry : fs::directory_iterator(directory / "parts", error)) {
-    if (entry.path().extension() != ".jsonl") continue;
-    if (entry.last_write_time(error) <= reported) continue;
-    if (!ReadRecords(entry.path().string(), note).ok() || failed) return true;
-  }
-  return false;
-}
+constexpr char kFinishedFile[] = ".finished";
 
 // Removes the records of the runs. If the directory has no findings, also
 // removes the summaries. Removes the directory itself if it is then empty.
@@ -118,7 +101,7 @@ bool RemoveRecords(const fs::path& directory) {
   const fs::path findings = directory / "findings";
   const bool found =
       fs::is_directory(findings, error) && !fs::is_empty(findings, error);
-  std::vector<const char*> names = {"parts", "logs", ".lock"};
+  std::vector<const char*> names = {"parts", "logs", ".lock", kFinishedFile};
   if (!found) {
     names.insert(names.end(), {"findings", "invocation.json", "junit.xml",
                                "report.html", "summary.json", "summary.md"});
@@ -233,6 +216,7 @@ absl::StatusOr<ResultsDir> ResultsDir::Open(const std::string& path) {
   WR_ASSIGN_OR_RETURN(const std::string real, FindResults(path));
   ResultsDir dir(real);
   WR_RETURN_IF_ERROR(dir.Lock());
+  dir.MarkUnfinished();
   return dir;
 }
 
@@ -240,12 +224,22 @@ absl::StatusOr<ResultsDir> ResultsDir::OpenForPart(const std::string& path,
                                                    const Part& part) {
   WR_ASSIGN_OR_RETURN(const std::string real, FindResults(path));
   ResultsDir dir(real);
+  dir.MarkUnfinished();
   dir.part_ = part;
   char host[65] = "host";
   ::gethostname(host, sizeof(host) - 1);
   dir.record_file_prefix_ =
       absl::StrCat(part.Name(), ".", host, "-", ::getpid(), ".");
   return dir;
+}
+
+absl::Status ResultsDir::MarkFinished() const {
+  return WriteFile(File(kFinishedFile), "");
+}
+
+void ResultsDir::MarkUnfinished() const {
+  std::error_code error;
+  fs::remove(File(kFinishedFile), error);
 }
 
 absl::Status ResultsDir::Lock() {
@@ -335,7 +329,7 @@ std::size_t PruneResults(const std::string& root, Slice command,
     const Slice label = Slice(name).substr(kDatePattern.size());
     if (!absl::StartsWith(label, absl::StrCat(command, "-"))) continue;
     if (++seen <= keep || name == latest || !IsUnlocked(path)) continue;
-    if (HasUnreportedFailure(path)) continue;
+    if (!fs::exists(fs::path(path) / kFinishedFile, error)) continue;
     if (RemoveRecords(path)) ++gone;
   }
   return gone;

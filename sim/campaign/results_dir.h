@@ -12,6 +12,7 @@
 //       logs/             output of the parts
 //       findings/         one directory per failure bucket
 //       summary.json, summary.md, report.html, junit.xml
+//       .finished         see MarkFinished
 //
 // A campaign holds a lock on its directory. Its workers inherit the lock, so it
 // is released when the last of these processes ends. A process that runs one
@@ -91,10 +92,15 @@ class ResultsDir {
   // created. It creates and removes a file, which invalidates the cached
   // listing of the directory.
   void Refresh() const;
+  // Says that nothing is left to run or to report, which allows PruneResults to
+  // remove the records. Opening the directory again takes that back. Returns
+  // kUnavailable on an I/O error.
+  absl::Status MarkFinished() const;
 
  private:
   explicit ResultsDir(std::string path) : path_(std::move(path)) {}
   absl::Status Lock();
+  void MarkUnfinished() const;
 
   std::string path_;
   int lock_fd_ = -1;
@@ -110,7 +116,7 @@ inline constexpr std::size_t kKeptCampaigns = 20;
 // stay, because users may have noted their paths. If a directory has no
 // findings, removes all files that the campaign wrote, and then the directory
 // if it is empty. Never touches the target of `latest`, a directory in use, or
-// a sweep with unreported failures. Returns the number of directories from
+// one that is not marked as finished. Returns the number of directories from
 // which something was removed.
 std::size_t PruneResults(const std::string& root, Slice command,
                          std::size_t keep);

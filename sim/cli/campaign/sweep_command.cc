@@ -114,6 +114,14 @@ class SweepCommand {
     return campaign_->tally().runs < plan_->size().value_or(0);
   }
 
+  // A sweep with a time budget or without a last seed has no run that it owes.
+  bool IsFinished() const {
+    if (interrupted != 0 || !missing_.empty() || unfinished_ ||
+        !campaign_->lost_runs().empty() || campaign_->tally().runs == 0)
+      return false;
+    return options_.time_budget_ns > 0 || !HasMissingRuns();
+  }
+
   int PrintResultsDirectory() const {
     std::string json;
     reports::JsonWriter(&json)
@@ -290,6 +298,7 @@ class SweepCommand {
         sweep_->Conclude({real_ns, missing_, unfinished_, reference, tick});
     status.Clear();
     if (!outcome.ok()) return PrintToolError(outcome.status());
+    if (IsFinished()) results_->MarkFinished().IgnoreError();
     if (common_.json) {
       PrintStdout(SweepJson(*outcome) + "\n");
     } else if (!options_.jsonl) {

@@ -592,6 +592,8 @@ class Compare {
     for (const sim::PlannedRun& run : campaign.lost_runs()) {
       AddFailedRun(run.scenario, run.seed, "the process was killed twice");
     }
+    if (results_ && interrupted == 0 && missing_.empty())
+      results_->MarkFinished().IgnoreError();
     return sim::kHeld;
   }
 

@@ -57,12 +57,17 @@ TEST(ResultsDir, OpenFailsOnDirectoryWithoutResults) {
             absl::StatusCode::kNotFound);
 }
 
+void CreateFinished(const fs::path& directory) {
+  fs::create_directories(directory / "parts");
+  ASSERT_TRUE(ResultsDir::Open(directory)->MarkFinished().ok());
+}
+
 TEST(ResultsDir, PruningKeepsNewestAndUnrelatedDirectories) {
   const Scratch scratch;
   for (const char* name :
        {"2026-01-01-000000-sweep-a", "2026-01-02-000000-sweep-a",
         "2026-01-03-000000-sweep-a", "2025-01-01-000000-run-a", "my-notes"}) {
-    fs::create_directory(scratch.path(name));
+    CreateFinished(scratch.path(name));
   }
   fs::create_symlink("2026-01-01-000000-sweep-a", scratch.path("latest"));
   EXPECT_EQ(PruneResults(scratch.path(), "sweep", 1), 1u);
@@ -80,6 +85,7 @@ TEST(ResultsDir, PruningKeepsTheNewestOfManySweepsInOneSecond) {
   for (int sweep = 1; sweep <= 120; ++sweep) {
     const auto path = MakeDatedDirectory(scratch.path(), "sweep-a");
     ASSERT_TRUE(path.ok()) << path.status();
+    CreateFinished(*path);
     newest_first.insert(newest_first.begin(), *path);
     if (newest_first.size() > kKeep) newest_first.pop_back();
     PruneResults(scratch.path(), "sweep", kKeep);
@@ -87,20 +93,20 @@ TEST(ResultsDir, PruningKeepsTheNewestOfManySweepsInOneSecond) {
   }
 }
 
-TEST(ResultsDir, PruningKeepsUnreportedFailuresAndUserFiles) {
+TEST(ResultsDir, PruningKeepsUnfinishedSweepsAndUserFiles) {
   const Scratch scratch;
   const fs::path killed = scratch.path("2026-01-01-000000-sweep-a");
   const fs::path passed = scratch.path("2026-01-02-000000-sweep-a");
-  for (const fs::path& folder : {killed, passed}) {
-    fs::create_directories(folder / "parts");
-    std::ofstream(folder / "invocation.json") << "{}";
-    RunRecord record;
-    if (folder == killed) record.verdict = RunVerdict::kFailed;
-    std::ofstream(folder / "parts/0.jsonl") << EncodeRecord(record) << "\n";
-  }
+  const fs::path resumed = scratch.path("2026-01-03-000000-sweep-a");
+  fs::create_directories(killed / "parts");
+  std::ofstream(killed / "parts/0.jsonl") << EncodeRecord({}) << "\n";
+  CreateFinished(passed);
+  CreateFinished(resumed);
+  ASSERT_TRUE(ResultsDir::OpenForPart(resumed, {1, 2}).ok());
   std::ofstream(passed / "notes.txt") << "mine";
   EXPECT_EQ(PruneResults(scratch.path(), "sweep", 0), 1u);
   EXPECT_TRUE(fs::exists(killed / "parts/0.jsonl"));
+  EXPECT_TRUE(fs::exists(resumed / "parts"));
   EXPECT_TRUE(fs::exists(passed / "notes.txt"));
   EXPECT_FALSE(fs::exists(passed / "parts"));
 }
@@ -108,7 +114,7 @@ TEST(ResultsDir, PruningKeepsUnreportedFailuresAndUserFiles) {
 TEST(ResultsDir, PruningKeepsSavedFailures) {
   const Scratch scratch;
   const fs::path old = scratch.path("2026-01-01-000000-sweep-a");
-  fs::create_directories(old / "parts");
+  CreateFinished(old);
   fs::create_directories(old / "findings" / "lost-ack-k1");
   fs::create_directory(scratch.path("2026-01-02-000000-sweep-a"));
   EXPECT_EQ(PruneResults(scratch.path(), "sweep", 1), 1u);
