@@ -34,6 +34,7 @@ wringer_library(
     report/sweep_report.cc
     sweep/build_id.cc
     sweep/seed_scenario.cc
+    sweep/failures.cc
     sweep/generated_run.cc
     sweep/host.cc
     sweep/kept_failures.cc

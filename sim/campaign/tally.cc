@@ -70,17 +70,25 @@ bool FailureExample::IsBetterThan(const FailureExample& other) const {
 }
 
 void FailureBucket::Add(const RunRecord& record) {
-  const FailureExample example{record.scenario, record.seed,   record.severity,
-                               record.events,   record.digest, record.summary};
-  signature = record.signature;
-  ++count;
-  for (const Signature& other : record.also) ++also[other];
-  ScenarioFailures& place = scenarios[record.scenario];
-  if (++place.count == 1 || example.IsBetterThan(place.example))
-    place.example = example;
-  examples.push_back(example);
-  std::ranges::sort(examples, &FailureExample::IsBetterThan);
-  if (examples.size() > kExamplesKept) examples.pop_back();
+  ScenarioFailures run{.count = 1};
+  run.examples = {{record.scenario, record.seed, record.severity, record.events,
+                   record.digest, record.summary}};
+  for (const Signature& other : record.also) run.also[other] = 1;
+  Add(record.signature, record.scenario, run);
+}
+
+void FailureBucket::Add(const Signature& shared, const std::string& scenario,
+                        const ScenarioFailures& runs) {
+  const auto add_to = [&runs](auto* sum) {
+    sum->count += runs.count;
+    for (const auto& [other, times] : runs.also) sum->also[other] += times;
+    std::ranges::copy(runs.examples, std::back_inserter(sum->examples));
+    std::ranges::sort(sum->examples, &FailureExample::IsBetterThan);
+    sum->examples.resize(std::min(sum->examples.size(), kExamplesKept));
+  };
+  signature = shared;
+  add_to(this);
+  add_to(&scenarios[scenario]);
 }
 
 void Tally::AddProperties(const RunRecord& record) {

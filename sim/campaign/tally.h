@@ -34,18 +34,21 @@ struct FailureExample {
 struct FailureBucket {
   struct ScenarioFailures {
     std::uint64_t count = 0;
-    FailureExample example;  // the best one
+    std::vector<FailureExample> examples{};
+    std::map<Signature, std::uint64_t> also{};
   };
 
   Signature signature;
   std::uint64_t count = 0;
   std::vector<FailureExample> examples;  // a few, the best one first
-  // By PlannedScenario::path.
+  // The same by PlannedScenario::path.
   std::map<std::string, ScenarioFailures> scenarios;
   // The further violations of these runs, and how many runs have each.
   std::map<Signature, std::uint64_t> also;
 
   void Add(const RunRecord& record);
+  void Add(const Signature& shared, const std::string& scenario,
+           const ScenarioFailures& runs);
 };
 
 // A run that neither passed nor failed.

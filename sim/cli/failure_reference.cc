@@ -64,11 +64,18 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
   all.insert(all.begin(),
              sim::ResolveResultsPath(common.output_directory + "/latest"));
   for (const std::string& results : all) {
+    std::set<fs::path> labeled;  // see FailuresOf
     for (const fs::path& folder : FindingsIn(results)) {
       const std::string own = folder.filename().string();
       if (own == name || own.ends_with("-" + name)) {
         return (folder / sim::kCapsuleFile).string();
       }
+      if (own.starts_with(name + "-")) labeled.insert(folder);
+    }
+    if (labeled.size() > 1) {
+      PrintError(absl::StrCat("\"", name, "\" is ambiguous"),
+                 "specify one of: " + FindingNames(labeled));
+      return std::nullopt;
     }
   }
   // Only the name of a failure has neither a directory nor an extension.

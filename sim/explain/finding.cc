@@ -92,17 +92,17 @@ std::string PathIn(const FindingLocation& place, Slice file) {
   return absl::StrCat(place.directory, "/", file);
 }
 
-// Returns the capsule. `about` has the origin.
-absl::StatusOr<Scenario> WriteCapsule(const FinishedRun& run, CapsuleSpec about,
-                                      const FindingLocation& place) {
+// WriteReports writes this file last.
+constexpr Slice kBugReportFile = "bug-report.md";
+
+// `about` has the origin.
+Scenario CapsuleOf(const FinishedRun& run, CapsuleSpec about,
+                   const FindingLocation& place) {
   about.build = BuildLine();
   about.summary = BriefReportOf({run.scenario, run.result, run.verdict,
                                  place.scenario_path, place.replay_command})
                       .headline;
-  Scenario capsule = MakeCapsule(run.judged(), std::move(about));
-  WR_RETURN_IF_ERROR(
-      WriteFile(PathIn(place, kCapsuleFile), DumpScenario(capsule)));
-  return capsule;
+  return MakeCapsule(run.judged(), std::move(about));
 }
 
 // Repeats the run from its capsule, to record the trace and what the report
@@ -137,7 +137,7 @@ absl::StatusOr<SavedFinding> WriteReports(const FinishedRun& run,
       {"trace.txt", reports::PrintableLines(trace.Text())},
       {"report.html", reports::RunPage(saved.report)},
       {"report.json", reports::RunJson(saved.report) + "\n"},
-      {"bug-report.md", reports::BugReportMarkdown(saved.report)}};
+      {kBugReportFile, reports::BugReportMarkdown(saved.report)}};
   for (const auto& [name, text] : files)
     WR_RETURN_IF_ERROR(WriteFile(PathIn(place, name), text));
   return saved;
@@ -199,7 +199,9 @@ absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
   CapsuleSpec origin = place.origin;
   if (run.scenario.capsule)
     origin.shrunk_from = run.scenario.capsule->shrunk_from;
-  WR_ASSIGN_OR_RETURN(const Scenario capsule, WriteCapsule(run, origin, place));
+  const Scenario capsule = CapsuleOf(run, origin, place);
+  WR_RETURN_IF_ERROR(
+      WriteFile(PathIn(place, kCapsuleFile), DumpScenario(capsule)));
   if (!HasTargetFailure(run.verdict) || options.runs == 0u)
     return WriteReports(run, capsule, nullptr, place);
   if (!HasGeneratedFaults(run.scenario)) {
@@ -217,18 +219,54 @@ absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
     if (small.ok() && small->verdict.failing_violation() != nullptr &&
         Matches(reruns.target().signature,
                 *small->verdict.failing_violation())) {
-      return ReplaceFinding(
+      absl::StatusOr<SavedFinding> replaced = ReplaceFinding(
           *small, MakeShrunkFrom(run.result, shrunk->complete), place, &reruns);
+      if (!absl::IsFailedPrecondition(replaced.status())) return replaced;
     }
   }
   const Causes causes = CausesAfterShrinking(run, &reruns);
   return WriteReports(run, capsule, &causes, place);
 }
 
+bool IsCompleteFinding(const std::string& directory) {
+  const std::filesystem::path path(directory);
+  std::error_code error;
+  return std::filesystem::exists(path / kCapsuleFile, error) &&
+         std::filesystem::exists(path / kBugReportFile, error);
+}
+
+absl::StatusOr<SavedFinding> ExplainFinding(const FindingLocation& place,
+                                            const Signature& failure,
+                                            RerunOptions options) {
+  const std::string path = PathIn(place, kCapsuleFile);
+  const absl::Status changed = absl::FailedPreconditionError(absl::StrCat(
+      path, " no longer shows its failure; to save it again, move ",
+      place.directory, " elsewhere and resume the sweep"));
+  const ParseResult loaded = LoadScenarioFile(path, {});
+  if (!loaded.ok() || !loaded.scenario->seed) return changed;
+  const Scenario& capsule = *loaded.scenario;
+  WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(capsule, *capsule.seed));
+  if (!run.ran_to_end() || !run.verdict.failed()) return changed;
+  MakePrincipal(failure, &run.verdict);
+  std::optional<Causes> causes;
+  if (HasTargetFailure(run.verdict) && options.runs != 0u) {
+    causes =
+        FindCauses(run.judged(), SettingTrialsFor(capsule), std::move(options));
+  }
+  return SavedFinding{
+      RunReportOf({capsule, run.result, run.verdict, place.scenario_path,
+                   place.replay_command, run.real_ns,
+                   causes ? &*causes : nullptr, place.directory})};
+}
+
 absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
                                             const ShrunkFrom& from,
                                             const FindingLocation& place,
                                             TrialRunner* reruns) {
+  CapsuleSpec origin = place.origin;
+  origin.signature = reruns->target().signature;
+  origin.shrunk_from = from;
+  const Scenario capsule = CapsuleOf(shrunk, origin, place);
   std::error_code error;
   std::filesystem::copy_file(
       PathIn(place, kCapsuleFile), PathIn(place, kOriginalFile),
@@ -236,11 +274,8 @@ absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
   if (error)
     return absl::UnavailableError(absl::StrCat(
         "cannot write ", PathIn(place, kOriginalFile), ": ", error.message()));
-  CapsuleSpec origin = place.origin;
-  origin.signature = reruns->target().signature;
-  origin.shrunk_from = from;
-  WR_ASSIGN_OR_RETURN(const Scenario capsule,
-                      WriteCapsule(shrunk, origin, place));
+  WR_RETURN_IF_ERROR(
+      WriteScenarioFile(PathIn(place, kCapsuleFile), DumpScenario(capsule)));
   const Causes causes = CausesAfterShrinking(shrunk, reruns);
   return WriteReports(shrunk, capsule, &causes, place);
 }
@@ -267,9 +302,13 @@ absl::Status SaveWithoutRerun(const Scenario& scenario, std::uint64_t seed,
   CapsuleSpec about = place.origin;
   about.build = BuildLine();
   about.summary = summary;
-  return WriteFile(
+  WR_RETURN_IF_ERROR(WriteFile(
       PathIn(place, kCapsuleFile),
-      DumpScenario(MakeCapsule(scenario, seed, signature, std::move(about))));
+      DumpScenario(MakeCapsule(scenario, seed, signature, std::move(about)))));
+  // A sweep that was killed while it saved another run may have left this file.
+  std::error_code error;
+  std::filesystem::remove(PathIn(place, kOriginalFile), error);
+  return absl::OkStatus();
 }
 
 }  // namespace wringer::sim

@@ -51,7 +51,17 @@ absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
                                          const FindingLocation& place,
                                          RerunOptions options);
 
+// True if SaveFinding has finished in this directory.
+bool IsCompleteFinding(const std::string& directory);
+// Returns the report of the saved run, and changes no file. Returns
+// kFailedPrecondition if the capsule no longer shows the failure.
+absl::StatusOr<SavedFinding> ExplainFinding(const FindingLocation& place,
+                                            const Signature& failure,
+                                            RerunOptions options);
+
 // Replaces the saved run by `shrunk`, a smaller one that `reruns` has found.
+// Returns kFailedPrecondition, and keeps the saved run, if the new capsule
+// would not load.
 absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
                                             const ShrunkFrom& from,
                                             const FindingLocation& place,

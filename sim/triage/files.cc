@@ -2,12 +2,15 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 #include <fstream>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "engine/base/status_macros.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/read_file.h"
 #include "sim/scenario/file/scenario_directory.h"
@@ -55,6 +58,7 @@ absl::Status WriteFile(const std::string& path, Slice text) {
   const std::string target = StagingPathOf(path);
   const bool replace = target != path;
   std::ofstream file(target, std::ios::binary | std::ios::trunc);
+  const int open_error = file ? 0 : errno;
   // Keep the permissions of the old file, because it may contain passwords.
   std::error_code error;
   const auto old = std::filesystem::status(path, error);
@@ -66,8 +70,26 @@ absl::Status WriteFile(const std::string& path, Slice text) {
   const bool written =
       file && (!replace || std::rename(target.c_str(), path.c_str()) == 0);
   if (written) return absl::OkStatus();
+  const std::string why = std::strerror(open_error != 0 ? open_error : errno);
   if (replace) std::remove(target.c_str());
-  return absl::UnavailableError(absl::StrCat("cannot write \"", path, "\""));
+  return absl::UnavailableError(
+      absl::StrCat("cannot write \"", path, "\": ", why));
+}
+
+absl::Status WriteScenarioFile(const std::string& path, Slice text) {
+  if (const std::string trial = StagingPathOf(path); trial != path) {
+    WR_RETURN_IF_ERROR(WriteFile(trial, text));
+    const ParseResult loaded = LoadScenario(trial, {});
+    std::remove(trial.c_str());
+    const auto problem = std::ranges::find(
+        loaded.diagnostics, settings::Severity::kError, &Diagnostic::severity);
+    if (problem != loaded.diagnostics.end()) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "\"", path, "\" was not written, because it would not load: ",
+          absl::StrReplaceAll(problem->message, {{trial, "it"}})));
+    }
+  }
+  return WriteFile(path, text);
 }
 
 }  // namespace wringer::sim

@@ -32,6 +32,9 @@ absl::Status CreateDirectories(const std::string& path);
 // text. For a device, a pipe or a link, it is `path` itself.
 std::string StagingPathOf(const std::string& path);
 absl::Status WriteFile(const std::string& path, Slice text);
+// The same, but only if the text loads as a scenario. Otherwise it returns
+// kFailedPrecondition, and the old file stays.
+absl::Status WriteScenarioFile(const std::string& path, Slice text);
 
 }  // namespace wringer::sim
 

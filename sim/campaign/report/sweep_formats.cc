@@ -149,9 +149,12 @@ void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
 std::string FailureDetails(const SweepOutcome& o, const SweepFailure& failure,
                            const FailureExample& example) {
   const std::string story = StoryText(failure);
+  std::string also;
+  for (const std::string& other : OtherViolations(*failure.bucket))
+    absl::StrAppend(&also, "Also violated: ", other, "\n");
   return absl::StrCat(
-      failure.headline, "\nSeen ", OccurrenceText(o, *failure.bucket), "\n\n",
-      story.empty() ? failure.name + "\n" : story,
+      failure.headline, "\nSeen ", OccurrenceText(o, *failure.bucket), "\n",
+      also, "\n", story.empty() ? failure.name + "\n" : story,
       "\nRepeat: ", failure.replay_command,
       "\nAs found: ", ReplayCommandOf(o, {example.seed, example.scenario}),
       "\n");
@@ -162,7 +165,7 @@ void AddFailures(const SweepOutcome& o, const std::string& path,
   for (const SweepFailure& failure : o.failures) {
     const auto place = failure.bucket->scenarios.find(path);
     if (place == failure.bucket->scenarios.end()) continue;
-    const FailureExample& example = place->second.example;
+    const FailureExample& example = place->second.examples[0];
     absl::StrAppend(&c->failure_text, c->failure.empty() ? "" : "\n",
                     FailureDetails(o, failure, example));
     if (!c->failure.empty()) continue;
@@ -248,10 +251,13 @@ std::string IndentedBlock(Slice lines) {
 std::string FailureMarkdown(const SweepOutcome& o,
                             const SweepFailure& failure) {
   const FailureExample& example = failure.bucket->examples[0];
+  std::string story = StoryText(failure);
+  for (const std::string& other : OtherViolations(*failure.bucket))
+    absl::StrAppend(&story, "  Also violated ", other, "\n");
   return absl::StrCat(
       "\n#### ", EscapeMarkdown(failure.headline), "\n\n", failure.name,
       ", seen ", EscapeMarkdown(OccurrenceText(o, *failure.bucket)), ".\n",
-      IndentedBlock(StoryText(failure) + "  As found      " +
+      IndentedBlock(story + "  As found      " +
                     ReplayCommandOf(o, {example.seed, example.scenario})));
 }
 

@@ -1,6 +1,7 @@
 #include "sim/campaign/report/sweep_messages.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "absl/algorithm/container.h"
@@ -232,16 +233,24 @@ std::string ReplayCommandOf(const SweepOutcome& o, const RunKey& run) {
 
 std::string OccurrenceText(const SweepOutcome& o, const FailureBucket& bucket) {
   const FailureExample& example = bucket.examples[0];
+  const std::string& file = o.plan->Find(example.scenario)->file();
+  std::uint64_t runs = 0;
+  for (const auto& [path, ran] : o.tally->scenarios) {
+    if (o.plan->Find(path)->file() == file) runs += ran.runs;
+  }
   return absl::StrCat(
-      "in ", RunFractionText(bucket.count, o.tally->runs),
+      "in ", RunFractionText(bucket.count, runs),
       ExampleText(o, bucket.count, {example.seed, example.scenario}));
 }
 
 std::vector<std::string> OtherViolations(const FailureBucket& bucket) {
   std::vector<std::string> texts;
   for (const auto& [signature, runs] : bucket.also) {
-    texts.push_back(
-        absl::StrCat(FailureName(signature), " (", Plural(runs, "run"), ")"));
+    std::string text = signature.rule;
+    for (const auto& [key, value] : FieldsOf(signature) | std::views::drop(1))
+      absl::StrAppend(&text, key == "name" ? "" : ", " + std::string(key), " ",
+                      value);
+    texts.push_back(absl::StrCat(text, " (", Plural(runs, "run"), ")"));
   }
   return texts;
 }

@@ -29,7 +29,7 @@ std::string ReplayCommandOf(const SweepOutcome& outcome, const RunKey& run);
 // "in 35 of 100 runs, such as seed 3".
 std::string OccurrenceText(const SweepOutcome& outcome,
                            const FailureBucket& bucket);
-// The names of the other violations in the runs of a bucket, with their counts.
+// The other violations in the runs of a bucket, with their counts.
 std::vector<std::string> OtherViolations(const FailureBucket& bucket);
 // The steps and causes of the saved run, without colors. May be empty.
 std::string StoryText(const SweepFailure& failure);

@@ -204,15 +204,15 @@ std::string FailureText(const SweepOutcome& o, const SweepFailure& failure,
                        failure.headline);  // the verdict has that of the first
   }
   const FailureBucket& bucket = *failure.bucket;
-  absl::StrAppend(&text, LabeledRow("Seen", OccurrenceText(o, bucket)),
+  absl::StrAppend(&text, LabeledRows("Also violated", OtherViolations(bucket)),
+                  LabeledRow("Seen", OccurrenceText(o, bucket)),
                   LabeledRow("Repeat", failure.replay_command));
   if (!verbose) return text;
   Lines examples;
   for (const FailureExample& one : bucket.examples)
     examples.push_back(ReplayCommandOf(o, {one.seed, one.scenario}));
   return absl::StrCat(text, LabeledRows("As found", examples),
-                      LabeledRow("Signature", SignatureText(bucket.signature)),
-                      LabeledRows("Also violated", OtherViolations(bucket)));
+                      LabeledRow("Signature", SignatureText(bucket.signature)));
 }
 
 std::string FailuresText(const SweepOutcome& o, const Style& style,

@@ -12,6 +12,7 @@
 #include "sim/campaign/report/sweep_report.h"
 #include "sim/campaign/run_and_judge.h"
 #include "sim/campaign/sweep/build_id.h"
+#include "sim/campaign/sweep/failures.h"
 #include "sim/campaign/sweep/host.h"
 #include "sim/campaign/sweep/seed_scenario.h"
 #include "sim/explain/divergence_report.h"
@@ -222,7 +223,8 @@ void Sweep::RepeatPassedRuns(const SweepEnd& end, SweepOutcome* outcome) {
       [&] { return next < runs.size() ? std::optional(next++) : std::nullopt; },
       [&](const JobResult& result) {
         // A busy machine or a `kill` says nothing about determinism.
-        if (result.outcome == JobOutcome::kHung || KilledFromOutside(result))
+        if (result.real_ns > campaign_options_.pool.job_timeout_ns ||
+            KilledFromOutside(result))
           return;
         const auto record = DecodeRecord(result.output);
         const auto& [run, digest] = runs[result.job];
@@ -277,21 +279,27 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
   const std::string reference =
       end.reference(failure->name, failure->directory);
   failure->replay_command = absl::StrCat(ProgramName(), " replay ", reference);
-  const auto is_kept = [this](const auto& place) {
-    return plan_.Find(place.first)->is_kept();
+  const auto is_kept = [&](const auto& place) {
+    const PlannedScenario& other = *plan_.Find(place.first);
+    return other.is_kept() &&
+           (&other == &planned ||
+            absl::c_linear_search(other.parent_scenarios, planned.file()));
   };
   if (bucket.signature.rule != kViolationNotSeen &&
-      absl::c_none_of(bucket.scenarios, is_kept)) {
+      absl::c_none_of(
+          campaign_.tally().buckets.at(FailureName(bucket.signature)).scenarios,
+          is_kept)) {
     failure->keep_command =
         absl::StrCat(ProgramName(), " keep ", reference, " --known");
   }
   const FindingLocation place{failure->directory, planned.file(),
                               failure->replay_command, OriginOf(bucket)};
-  std::error_code error;
-  std::filesystem::remove_all(place.directory,
-                              error);  // of an earlier --resume
-  WR_RETURN_IF_ERROR(SaveWithoutRerun(scenario, example.seed, bucket.signature,
-                                      example.summary, place));
+  // What an earlier call has saved may have been shrunk or edited since.
+  const bool was_saved = IsCompleteFinding(place.directory);
+  if (!was_saved) {
+    WR_RETURN_IF_ERROR(SaveWithoutRerun(
+        scenario, example.seed, bucket.signature, example.summary, place));
+  }
   if (is_fatal || !may_rerun) return absl::OkStatus();
   WR_ASSIGN_OR_RETURN(FinishedRun run, RunOnce(scenario, example.seed));
   if (!run.ran_to_end()) return absl::OkStatus();
@@ -306,9 +314,16 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
   const auto tick = [&](std::uint64_t runs) {
     return end.tick(failure->name, runs);
   };
-  WR_ASSIGN_OR_RETURN(
-      SavedFinding saved,
-      SaveFinding(run, place, {options_.reruns, workers(), tick}));
+  const RerunOptions reruns{options_.reruns, workers(), tick};
+  absl::StatusOr<SavedFinding> found =
+      was_saved ? ExplainFinding(place, bucket.signature, reruns)
+                : SaveFinding(run, place, reruns);
+  if (!found.ok() && was_saved) {
+    outcome->warnings.emplace_back(found.status().message());
+    return absl::OkStatus();
+  }
+  WR_ASSIGN_OR_RETURN(SavedFinding saved, std::move(found));
+  if (saved.report.failure) saved.report.failure->name = failure->name;
   if (!saved.divergence.empty()) {
     outcome->nondeterministic_runs.push_back(failure->name);
     outcome->divergence = saved.divergence;
@@ -321,7 +336,8 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
 
 absl::Status Sweep::SaveFailures(const SweepEnd& end, SweepOutcome* outcome) {
   std::vector<SweepFailure>& failures = outcome->failures;
-  for (const auto& [name, bucket] : campaign_.tally().buckets) {
+  failures_ = FailuresOf(plan_, campaign_.tally());
+  for (const auto& [name, bucket] : failures_) {
     const FailureExample& example = bucket.examples[0];
     failures.push_back(
         {&bucket, name, example.summary, "",

@@ -81,6 +81,7 @@ class Sweep {
   std::map<RunKey, std::uint64_t> passed_run_digests_;
   // Failed runs of another build or scenario, which --force accepts.
   std::set<RunKey> outdated_failed_runs_;
+  std::map<std::string, FailureBucket> failures_;  // the outcome points to them
 };
 
 }  // namespace wringer::sim

@@ -104,6 +104,11 @@ class ShrinkCommand {
       PrintStderr(absl::StrCat("note: the shrunk scenario cannot test expect.",
                                absl::StrJoin(dropped, ", expect."), "\n"));
     const absl::Status written = Write();
+    if (absl::IsFailedPrecondition(written)) {
+      PrintError(written.message(),
+                 "the saved failure is unchanged; let `shrink` run for longer");
+      return interrupted != 0 ? sim::kInterrupted : sim::kInconclusive;
+    }
     if (!written.ok()) return PrintError(written.message());
     const std::optional<sim::ShrinkError> error =
         shrinker_.VerifyRegressionFile(OutputPath());
@@ -190,15 +195,19 @@ class ShrinkCommand {
 
   // Without -o, the result also becomes the saved run of a finding.
   absl::Status Write() {
-    const absl::Status written = sim::WriteFile(
+    const absl::Status written = sim::WriteScenarioFile(
         OutputPath(), RegressionToml(shrinker_.story(), found_in_));
     if (!written.ok() || !is_finding() || !options_.output.empty() ||
         !options_.settings.empty() || options_.seed)
       return written;
     const std::string directory = InputDirectory();
+    // A sweep of several scenarios may have added a label to the name.
+    const std::string name = sim::FailureName(shrinker_.signature());
+    const std::string saved_as = input_.parent_path().filename().string();
     return shrinker_.UpdateFinding(
         {directory, input_.string(),
-         ReplayCommandLine(common_, sim::FailureName(shrinker_.signature()),
+         ReplayCommandLine(common_,
+                           saved_as.starts_with(name) ? saved_as : name,
                            directory)});
   }
 

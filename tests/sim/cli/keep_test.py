@@ -65,6 +65,45 @@ class Regressions(Project):
         # The saved failures under results/ are no scenarios of this directory.
         self.summary(0, ".", "--seeds", "1")
 
+    def test_same_symptom_in_two_scenarios_is_two_failures(self):
+        os.mkdir(self.path("other"))
+        names = "a.toml", "b c.toml", "other/a.toml"
+        for name in names:
+            self.write(name, BROKEN)
+        buckets = self.summary(1, *names, "--seeds", "1..2")["buckets"]
+        plain = buckets[0]["name"].partition(buckets[0]["fingerprint"])[0] + buckets[0]["fingerprint"]
+        self.assertEqual({bucket["name"]: bucket["scenario"] for bucket in buckets},
+                         dict(zip((plain + "-a", plain + "-b-c", plain + "-a-2"), names, strict=True)))
+        junit = xml.etree.ElementTree.parse(self.latest("junit.xml"))
+        for bucket in buckets:
+            self.assertIn(f"replay {bucket['name']}\n", junit.find(f".//testcase[@name='{bucket['scenario']}']/failure").text)
+        self.assertIn("is ambiguous", self.call(2, "replay", plain))
+        self.assertIn("It applies to b c.toml;", self.call(0, "keep", plain + "-b-c", "--known"))
+        self.assertEqual(len(self.summary(1, *names, "--seeds", "1..2")["buckets"]), 2)
+
+    def test_resumed_sweep_changes_no_file_of_a_saved_failure(self):
+        [found] = self.summary(1, self.write("s.toml", BROKEN), "--seeds", "1..3", "--runs", "1")["buckets"]
+        self.call(0, "shrink", found["name"], "--no-probe")
+        folder = pathlib.Path(self.folder, found["directory"])
+        (folder / "notes.txt").write_text("mine", encoding="utf-8")
+        before = {path.name: path.read_bytes() for path in folder.iterdir()}
+        self.assertIn("min.toml", before)
+        self.assertEqual(self.summary(1, "--resume", "results/latest")["runs"], 3)
+        self.assertIn("shrunk from", self.output)
+        self.assertEqual({path.name: path.read_bytes() for path in folder.iterdir()}, before)
+        (folder / "capsule.toml").write_text("my edit", encoding="utf-8")
+        self.summary(1, "--resume", "results/latest")
+        self.assertIn("no longer shows its failure", self.output)
+        self.assertEqual((folder / "capsule.toml").read_text(encoding="utf-8"), "my edit")
+
+    def test_only_finished_sweeps_are_pruned(self):
+        folders = []
+        for words in (["--seeds", "1..2", "--runs", "0"], ["--seeds", "1..2", "--runs", "1"], *[["--seeds", "1"]] * 21):
+            self.call(0, "sweep", "tiny.toml", *words)
+            folders.append(os.path.realpath(self.latest()))
+        self.assertEqual([os.path.exists(folder) for folder in folders], [True, True, False] + [True] * 20)
+        self.call(0, "sweep", "--resume", folders[0], "--part", "1/2")
+
     def test_keep_names_the_scenario_to_which_the_file_applies(self):
         for name in "a.toml", "b.toml":
             [found] = self.summary(1, self.write(name, BROKEN), "--seeds", "1")["buckets"]
