@@ -43,4 +43,23 @@ std::string GithubAnnotations(const std::vector<Annotation>& annotations) {
   return out;
 }
 
+std::string WithoutGithubCommands(std::string_view text) {
+  std::string out;
+  bool is_line_start = true;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const std::string_view rest = text.substr(i);
+    out += text[i];
+    if ((is_line_start && rest.starts_with("::")) || rest.starts_with("##["))
+      out += ' ';
+    // White space may be outside ASCII.
+    if (text[i] > ' ' && text[i] <= '~') is_line_start = false;
+    if (text[i] == '\n' || text[i] == '\r') is_line_start = true;
+  }
+  return out;
+}
+
+std::string JsonWithoutGithubCommands(std::string_view json) {
+  return absl::StrReplaceAll(json, {{"##[", "#\\u0023["}});
+}
+
 }  // namespace wringer::reports

@@ -7,6 +7,7 @@
 #define WR_REPORTS_RENDER_ANNOTATIONS_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace wringer::reports {
@@ -20,6 +21,12 @@ struct Annotation {
 };
 
 std::string GithubAnnotations(const std::vector<Annotation>& annotations);
+
+// Returns other output in a form in which GitHub finds no command. It takes
+// "::" at the start of a line, also after white space, and "##[" anywhere.
+std::string WithoutGithubCommands(std::string_view text);
+// The same for JSON, whose values stay as they are.
+std::string JsonWithoutGithubCommands(std::string_view json);
 
 }  // namespace wringer::reports
 

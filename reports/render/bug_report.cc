@@ -134,7 +134,7 @@ std::string EscapeMarkdown(Slice text) {
   std::string out;
   for (const char c : text) {
     if (absl::StrContains("\\`*_[]<@#|~$", c)) out += '\\';
-    out += c == '\n' ? ' ' : c;
+    out += c == '\n' || c == '\r' ? ' ' : c;
   }
   return out;
 }

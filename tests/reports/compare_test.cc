@@ -427,6 +427,21 @@ TEST(ComparisonOutput, AllFormatsShowTheSameFigures) {
   EXPECT_TRUE(absl::StrContains(ComparisonCsv(c), "\nlsm,1,"));
 }
 
+TEST(ComparisonOutput, UserTextStaysTextInMarkdownAndCsv) {
+  Comparison c = TwoEngines();
+  c.cells[0].name = "<img src=x>";
+  c.cells[0].values = {"=1+1"};
+  c.cells[1].values = {"-5"};
+  const std::string markdown = ComparisonMarkdown(c, /*verbose=*/true);
+  EXPECT_TRUE(markdown.contains("\\<img")) << markdown;
+  for (std::size_t at = markdown.find('<'); at != std::string::npos;
+       at = markdown.find('<', at + 1)) {
+    EXPECT_EQ(markdown[at - 1], '\\') << markdown.substr(at);
+  }
+  EXPECT_TRUE(ComparisonCsv(c).contains("\n'=1+1,1,"));
+  EXPECT_TRUE(ComparisonCsv(c).contains("\n-5,1,"));
+}
+
 TEST(ComparisonOutput, UserTextIsEscapedInHtml) {
   const std::string page = ComparisonPage(TwoEngines());
   EXPECT_TRUE(absl::StrContains(page, "<h1>B-tree or &lt;LSM&gt;?</h1>"));

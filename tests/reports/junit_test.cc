@@ -105,5 +105,11 @@ TEST(GithubAnnotations, EmptyListProducesNoOutput) {
   EXPECT_EQ(GithubAnnotations({}), "");
 }
 
+TEST(GithubOutput, OrdinaryTextContainsNoCommand) {
+  EXPECT_EQ(WithoutGithubCommands("::a\n  ::b::c\r\u00a0::d\nstd::e ###[f]"),
+            ": :a\n  : :b::c\r\u00a0: :d\nstd::e ## #[f]");
+  EXPECT_EQ(JsonWithoutGithubCommands(R"(["###[a"])"), "[\"##\\u0023[a\"]");
+}
+
 }  // namespace
 }  // namespace wringer::reports

@@ -16,6 +16,7 @@
 #include "engine/base/counted.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_writer.h"
+#include "reports/render/annotations.h"
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/report/sweep_report.h"
 #include "sim/campaign/sweep/sweep.h"
@@ -300,10 +301,14 @@ class SweepCommand {
     if (!outcome.ok()) return PrintToolError(outcome.status());
     if (IsFinished()) results_->MarkFinished().IgnoreError();
     if (common_.json) {
-      PrintStdout(SweepJson(*outcome) + "\n");
+      const std::string json = SweepJson(*outcome) + "\n";
+      PrintStdout(options_.github ? reports::JsonWithoutGithubCommands(json)
+                                  : json);
     } else if (!options_.jsonl) {
-      PrintStdout(
-          SweepText(*outcome, StyleFor(common_, 1), common_.verbose > 0));
+      const std::string text =
+          SweepText(*outcome, StyleFor(common_, 1), common_.verbose > 0);
+      PrintStdout(options_.github ? reports::WithoutGithubCommands(text)
+                                  : text);
       if (outcome->interrupted)
         PrintStdout(absl::StrCat("  ", ResumeLine(),
                                  PartFlagsText(options_.parts), "\n"));

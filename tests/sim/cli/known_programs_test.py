@@ -48,6 +48,14 @@ class KnownPrograms(keep_test.Project):
         [bucket] = self.summary(1, "two-assertions.toml", "--seeds", "1", "--set", "variant=true")["buckets"]
         self.assertEqual(bucket["signature"]["name"], "no overdraft")
 
+    def test_log_line_does_not_become_a_command_of_github_actions(self):
+        shutil.copy(f"{test_util.SOURCE}/tests/testdata/known/two-exits.toml", self.folder)
+        for padding in range(20, 80, 10):
+            self.summary(1, "two-exits.toml", "--seeds", "1", "--github",
+                         "--set", f"variant={'x' * padding} ::stop-commands::disk-is-gone")
+            self.assertEqual([line.split()[0] for line in self.output.splitlines() if line.lstrip().startswith("::")],
+                             ["::error"])
+
 
 if __name__ == "__main__":
     unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)
