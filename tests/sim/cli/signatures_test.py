@@ -35,7 +35,8 @@ class FailureSignatures(keep_test.Project):
 
     def agreed_failure(self, bug):
         """Finds the bug, and returns its bucket and the text of its known file."""
-        bucket = next(found[0] for last in (4, 16, 64, 200) if (found := self.buckets_of(bug, 1, last, "4")))
+        ranges = (1, 4), (5, 16), (17, 64), (65, 200)
+        bucket = next(found[0] for first, last in ranges if (found := self.buckets_of(bug, first, last, "4")))
         signature, folder = bucket["signature"], pathlib.Path(self.folder, bucket["directory"])
         one_run = self.told(1, "fuzz", "store.toml", "--set", "variant=" + bug, "--seed", bucket["seed"], "--reruns", "0")
         saved = self.told(1, "replay", folder, "--reruns", "0")["failure"]

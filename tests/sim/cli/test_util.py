@@ -17,6 +17,7 @@ from required_tools import missing, needs  # noqa: F401 (the tests use them from
 
 WRINGER = ""
 SOURCE = ""
+SHRINKS = False
 # How many seeds of a mutant's scenario a test may try.
 SEEDS = 32
 # For commands on the host. The one on PATH may be a slow wrapper, such as pyenv's.
@@ -42,10 +43,14 @@ MUTANT = ["--set", 'mutants=["wal_ack_before_sync"]']
 READ_ONLY = TINY + "mix = { get = 1, put = 0 }\n"
 
 
-def set_up(argv):
-    """Takes PATH_OF_WRINGER and SOURCE_DIR off the command line."""
-    global WRINGER, SOURCE
-    WRINGER, SOURCE = argv[1], argv[2]
+def set_up(argv, shrinks=False):
+    """Takes PATH_OF_WRINGER and SOURCE_DIR off the command line.
+
+    Shrinking takes two thirds of a failing sweep. So the sweeps of InScratch do it only
+    with `shrinks`, or with --reruns.
+    """
+    global WRINGER, SOURCE, SHRINKS
+    WRINGER, SOURCE, SHRINKS = argv[1], argv[2], shrinks
     return argv[:1] + argv[3:]
 
 
@@ -85,10 +90,14 @@ class InScratch(unittest.TestCase):
         return self.path(name)
 
     def sweep(self, *args, env=None):
-        return wringer("sweep", *args, "--out", self.results, env=env)
+        return self.campaign("sweep", args, env)
 
     def fuzz(self, *args, env=None):
-        return wringer("fuzz", *args, "--out", self.results, env=env)
+        return self.campaign("fuzz", args, env)
+
+    def campaign(self, command, args, env):
+        reruns = () if SHRINKS or "--reruns" in args else ("--reruns", "0")
+        return wringer(command, *args, *reruns, "--out", self.results, env=env)
 
     def sweep_json(self, *args, env=None):
         return self.code_and_json(self.sweep(*args, "--json", env=env))

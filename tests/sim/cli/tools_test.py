@@ -110,4 +110,4 @@ class Debugger(InScratch):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=test_util.set_up(sys.argv), verbosity=1)
+    unittest.main(argv=test_util.set_up(sys.argv, shrinks=True), verbosity=1)

@@ -608,4 +608,4 @@ class Reports(Triage):
 
 
 if __name__ == "__main__":
-    unittest.main(argv=test_util.set_up(sys.argv))
+    unittest.main(argv=test_util.set_up(sys.argv, shrinks=True))
