@@ -18,8 +18,8 @@
 namespace wringer::replica {
 namespace {
 
-using replication::EntryKind;
 using fakes::TestNode;
+using replication::EntryKind;
 using wire::OpKind;
 using wire::Outcome;
 

@@ -18,8 +18,8 @@
 namespace wringer::storage {
 namespace {
 
-using sqlite::JournalMode;
 using fakes::FakeDisk;
+using sqlite::JournalMode;
 
 constexpr JournalMode kJournalModes[] = {
     JournalMode::kWal, JournalMode::kDelete, JournalMode::kTruncate,

@@ -176,7 +176,8 @@ TEST_P(WalCrash, CrashDuringSegmentDeletionLeavesNoGap) {
   const auto drop_all = [&](FakeDisk* disk) {
     WalBoot boot(disk, SmallSegments(GetParam()));
     if (!boot.opened()) return;
-    for (std::size_t i = 0; i < 3 * kAppendedRecords; ++i) boot.Put(NumberedRecord(i));
+    for (std::size_t i = 0; i < 3 * kAppendedRecords; ++i)
+      boot.Put(NumberedRecord(i));
     boot.wal().SubmitDropBefore(boot.wal().submitted_lsn());
     boot.Wait(kMillisecond);
   };
@@ -208,7 +209,8 @@ TEST(WalCrashSweep, DetectsAPlantedMissingDirectorySync) {
   {
     WalBoot boot(&disk, options);
     boot.Switch(Mutant::kWalNoDirectorySync);
-    for (std::size_t i = 0; i < kAppendedRecords; ++i) boot.Put(NumberedRecord(i));
+    for (std::size_t i = 0; i < kAppendedRecords; ++i)
+      boot.Put(NumberedRecord(i));
     reported = boot.reported();
   }
   bool lost = false;

@@ -122,7 +122,8 @@ TEST(WorkerPool, TimedOutJobCanReportWhyItHung) {
   std::uint64_t next = 0;
   std::vector<JobResult> results;
   pool.Run([&] { return next < 2 ? std::optional(next++) : std::nullopt; },
-           [&](const JobResult& result) { results.push_back(result); }, kKeepWorking);
+           [&](const JobResult& result) { results.push_back(result); },
+           kKeepWorking);
   ASSERT_EQ(results.size(), 2u);
   EXPECT_EQ(results[0].outcome, JobOutcome::kHung);
   EXPECT_EQ(HangExplanation(results[0]), "it spins");

@@ -10,7 +10,8 @@
 namespace wringer::sim {
 namespace {
 
-std::vector<NodeId> NodesNumbered(std::initializer_list<std::uint32_t> numbers) {
+std::vector<NodeId> NodesNumbered(
+    std::initializer_list<std::uint32_t> numbers) {
   std::vector<NodeId> nodes;
   for (const std::uint32_t number : numbers) nodes.push_back(NodeId(number));
   return nodes;
@@ -21,8 +22,8 @@ class MajorityOracleTest : public testing::Test, public FakeProbe {
   explicit MajorityOracleTest(NodeId witness = kNoNode)
       : world_({.seed = 1}),
         log_(&world_),
-        oracle_({.witness = witness}, NodesNumbered({1, 2, 3, 4, 5}), this, &log_,
-                &world_) {
+        oracle_({.witness = witness}, NodesNumbered({1, 2, 3, 4, 5}), this,
+                &log_, &world_) {
     Voters({1, 2, 3});
   }
 
