@@ -109,6 +109,18 @@ MISTAKES = {
                                          "Rule: a node votes only for a log", "received `request_vote`"]),
 }
 
+# The seed that showed a mistake last time, if it is not 1. It is tried first.
+LIKELY_SEEDS = {
+    "a reply before the backups have the write": 3,
+    "waiting requests are refused": 4,
+    "only the newline is checked": 7,
+    "recovery writes the log anew": 4,
+    "no sync": 3,
+    "no checksum": 15,
+    "a torn record stays": 7,
+    "a stale leader that reads": 4,
+}
+
 
 def edited(folder, program, old, new):
     """Copies our solutions into `folder`, and returns the path of the edited program."""

@@ -10,7 +10,7 @@ import sys
 import unittest
 
 import test_util
-from course_mistakes import COURSE, MISTAKES, PROGRAMS, edited, grade, planted, trial_of
+from course_mistakes import COURSE, LIKELY_SEEDS, MISTAKES, PROGRAMS, edited, grade, planted, trial_of
 
 PAGES = COURSE.parents[1] / "docs/learn/course"
 
@@ -125,10 +125,10 @@ class Course(test_util.InScratch):
         self.assertTrue(0 < found < usual < everything, (found, usual, everything))
         self.assertEqual(wrong, 0)
 
-    def reports(self, mistake, program):
+    def reports(self, mistake, program, likely_seed=1):
         """The failures of the grader's seeds. Which seeds fail depends on the version of Python."""
         seeds, options = trial_of(mistake.step, mistake.trial)
-        for seed in range(1, seeds + 1):
+        for seed in sorted(range(1, seeds + 1), key=lambda seed: seed != likely_seed):
             done = test_util.wringer("maelstrom", "--bin", program, *options(seed), "--seed", str(seed), "--no-keep",
                                  "--out", self.results)
             self.assertIn(done.returncode, (0, 1), done.stdout + done.stderr)
@@ -139,7 +139,7 @@ class Course(test_util.InScratch):
         for name, mistake in MISTAKES.items():
             with self.subTest(name):
                 others = []
-                for report in self.reports(mistake, planted(self.folder, mistake)):
+                for report in self.reports(mistake, planted(self.folder, mistake), LIKELY_SEEDS.get(name, 1)):
                     if all(re.search(words, report) for words in mistake.words):
                         break
                     others.append(report)
