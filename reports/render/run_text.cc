@@ -188,7 +188,8 @@ std::string LedgerText(const std::vector<ReportFault>& ledger,
 // Lists as many of `items` as fit into `columns`, and counts the others.
 std::string ListWithinColumns(const std::vector<std::string>& items,
                               std::size_t columns) {
-  for (std::size_t shown = items.size();; --shown) {
+  // Each item takes at least one column.
+  for (std::size_t shown = std::min(items.size(), columns + 1);; --shown) {
     std::string text = absl::StrJoin(
         items.begin(), items.begin() + std::ptrdiff_t(shown), ", ");
     if (shown < items.size())

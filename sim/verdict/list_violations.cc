@@ -275,6 +275,9 @@ class ViolationList {
   // for both.
   void Add(Violation violation) {
     std::vector<Violation>& all = verdict_.violations;
+    // Each assertion is listed once, and explains nothing.
+    if (violation.Get<Invariant>() != nullptr)
+      return all.push_back(std::move(violation));
     const auto known = absl::c_find_if(all, [&](const Violation& one) {
       return one.id == violation.id &&
              DeduplicationKey(one) == DeduplicationKey(violation) &&

@@ -1,5 +1,6 @@
 // Checks each fault by itself: ids, triggers, targets, times.
 #include <map>
+#include <numeric>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -305,6 +306,16 @@ void CheckRandomFaults(const Scenario& s, DiagnosticsByPath* diagnostics) {
         absl::StrCat("random faults begin at ", DurationText(random.from),
                      " and end at ", DurationText(until)),
         "`from` must be before `until`");
+  }
+  constexpr Nanos kMaxRandomFaults = 1'000'000;
+  const Nanos mean_gap =
+      std::max<Nanos>(1, std::midpoint(random.gap.low, random.gap.high));
+  if (const Nanos count = (until - random.from) / mean_gap;
+      count > kMaxRandomFaults) {
+    diagnostics->Error("faults.random.gap",
+                       absl::StrCat("this gap gives about ", count,
+                                    " faults; the limit is ", kMaxRandomFaults),
+                       "raise `gap`, or check its unit");
   }
   CheckHungCalls(random.io_hang.on, "faults.random.io-hang", diagnostics);
   const auto kinds = RandomKindsOf(&random);

@@ -1,5 +1,6 @@
 #include "sim/scenario/file/scenario_file.h"
 
+#include <map>
 #include <set>
 #include <utility>
 
@@ -99,15 +100,15 @@ void AssignDefaultFaultIds(DocValue* document) {
   for (const DocValue& row : timeline->value.items) {
     if (const DocEntry* id = row.Find("id")) taken.insert(id->value.text);
   }
+  std::map<std::string, int> last_numbers;  // by stem
   for (DocValue& row : timeline->value.items) {
     if (!row.is_table() || row.Find("id") != nullptr) continue;
     const DocEntry* const kind = row.Find("do");
     const bool known = kind && FindName<FaultKind>(kind->value.text);
     const std::string stem = known ? kind->value.text : "fault";
     std::string id = stem;
-    for (int n = 2; !taken.insert(id).second; ++n) {
-      id = absl::StrCat(stem, "-", n);
-    }
+    int& number = last_numbers.try_emplace(stem, 1).first->second;
+    while (!taken.insert(id).second) id = absl::StrCat(stem, "-", ++number);
     row.entries.push_back({"id", row.span, DocValue::String(id, row.span)});
   }
 }
