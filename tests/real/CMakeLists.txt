@@ -8,6 +8,11 @@ wringer_add_test(NAME real.expiry
                          $<TARGET_FILE:wringerd>)
 set_tests_properties(
   real.expiry PROPERTIES LABELS real ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+wringer_add_test(NAME real.last_copy
+                 COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/last_copy_test.py -v
+                         $<TARGET_FILE:wringerd>)
+set_tests_properties(
+  real.last_copy PROPERTIES LABELS real ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 wringer_add_test(NAME real.groups
                  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/groups_test.py -v
                          $<TARGET_FILE:wringerd>)

@@ -31,6 +31,7 @@ wringer_library(
     process_metrics.cc
     replica_options.cc
     status_server.cc
+    stored_settings.cc
     users/accounts.cc
     users/passwords.cc
     users/user_list.cc

@@ -114,6 +114,12 @@ absl::StatusOr<std::string> ReadLine(const std::string& path) {
   return text;
 }
 
+// ReadLine reads only the start of a file, and `split_at` may be longer. So its
+// file begins with this checksum, and only that is compared.
+std::string SplitKeysChecksum(const std::string& split_at) {
+  return absl::StrCat(Crc32c(split_at), " ");
+}
+
 // The file "stamp" holds its own inode number and creation time. True if they
 // are wrong, which shows that the file is a copy. Ignores an incomplete text,
 // which a power failure can leave.
@@ -364,19 +370,25 @@ std::int64_t DataDir::FirstStartMs() const {
   return info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000;
 }
 
-absl::Status DataDir::StoreSplitKeys(const std::string& split_at) {
+absl::Status DataDir::CheckSplitKeys(const std::string& split_at) const {
   const std::string file = path_ + "/split_at";
-  // ReadLine reads only the start of the file, and `split_at` may be longer. So
-  // the file begins with a checksum, and only that is compared.
-  const std::string checksum = absl::StrCat(Crc32c(split_at), " ");
+  WR_ASSIGN_OR_RETURN(const std::string first, ReadLine(file));
+  if (!identity_.has_served || first.empty() ||
+      absl::StartsWith(first, SplitKeysChecksum(split_at))) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      "split_at has changed, so keys would be looked up in the wrong groups: "
+      "restore the value that follows the number in ",
+      file));
+}
+
+absl::Status DataDir::StoreSplitKeys(const std::string& split_at) {
+  WR_RETURN_IF_ERROR(CheckSplitKeys(split_at));
+  const std::string file = path_ + "/split_at";
+  const std::string checksum = SplitKeysChecksum(split_at);
   WR_ASSIGN_OR_RETURN(const std::string first, ReadLine(file));
   if (absl::StartsWith(first, checksum)) return absl::OkStatus();
-  if (identity_.has_served && !first.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "split_at has changed, so keys would be looked up in the wrong groups: "
-        "restore the value that follows the number in ",
-        file));
-  }
   return posix::ReplaceFile(file, absl::StrCat(checksum, split_at, "\n"),
                             posix::Owner::kThisUser);
 }

@@ -22,6 +22,8 @@
 //   probe       synced every few seconds, to notice a disk that hangs
 //   removed     exists once the node knows that it was removed from its cluster
 //   split_at    how the keys are divided among groups, see StoreSplitKeys
+//   settings    other settings that decide how the data is read, see
+//               stored_settings.h
 //   witness     exists if the node has ever been a witness, so it lacks data
 //   g2/log, g2/data    the replica of the data group
 //
@@ -143,8 +145,10 @@ class DataDir {
   // When the node first started with this copy of the directory, in
   // milliseconds of Unix time; 0 if that is not known.
   std::int64_t FirstStartMs() const;
-  // Stores the option `split_at`. Returns kInvalidArgument if the node has
-  // already served with another value.
+  // Returns kInvalidArgument if the node has already served with another value
+  // of the option `split_at`.
+  absl::Status CheckSplitKeys(const std::string& split_at) const;
+  // Checks the option `split_at`, and stores it.
   absl::Status StoreSplitKeys(const std::string& split_at);
 
   // Marks the node so that it never runs again. An export executes log entries

@@ -24,6 +24,7 @@
 #include "engine/posix/small_files.h"
 #include "engine/server/daemon/export.h"
 #include "engine/server/daemon/process.h"
+#include "engine/server/daemon/stored_settings.h"
 #include "engine/server/daemon/users/passwords.h"
 #include "engine/settings/names.h"
 
@@ -263,7 +264,8 @@ int OpenNode(const CommandLine& line, OpenedNode* opened) {
   }
   absl::StatusOr<NodeFile> options = LoadOptions(line);
   if (!options.ok()) return PrintError(kExitUsage, options.status().message());
-  const absl::Status usable = CheckOptions(*options, (*dir)->identity());
+  absl::Status usable = CheckOptions(*options, (*dir)->identity());
+  if (usable.ok()) usable = CheckStoredSettings(**dir, *options);
   if (!usable.ok()) {
     return PrintError(ExitCodeOf(usable, kExitUsage),
                       absl::StrCat(NodeFilePath(line), ": ", usable.message()));
@@ -358,6 +360,7 @@ int Serve(const CommandLine& line, OpenedNode opened) {
   const std::unique_ptr<DataDir>& dir = opened.dir;
   absl::Status alive = dir->DetectRestoredCopy();
   alive.Update(dir->IncrementStartCount());
+  alive.Update(StoreSettings(*dir, opened.options));
   if (!alive.ok()) return PrintError(kExitDiskFailed, alive.message());
   RenewStamp(line.data);
   const absl::StatusOr<Members> members =

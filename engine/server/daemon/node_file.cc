@@ -1,5 +1,6 @@
 #include "engine/server/daemon/node_file.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -334,6 +335,30 @@ std::vector<std::string> DifferingSettings(const NodeFile& a,
   std::vector<std::string> names;
   CollectDifferences(a, b, NodeTable(), &a, &b, "", &names);
   return names;
+}
+
+bool CanReadVersions(Slice now, Slice before) {
+  // These two store one value for each key, and order its versions alike.
+  const auto is_plain = [](Slice name) {
+    return name == "lww" || name == "abd";
+  };
+  return now == before || (is_plain(now) && is_plain(before));
+}
+
+std::optional<UnsafeQuorumChange> CheckQuorumChange(
+    const replication::QuorumOptions& before,
+    const replication::QuorumOptions& now) {
+  const auto least_r = std::max(before.n, now.n) - before.w + 1;
+  if (now.r >= least_r || (now.n == before.n && now.r + now.w <= now.n))
+    return std::nullopt;
+  return UnsafeQuorumChange{
+      absl::StrCat("has stored keys with n = ", before.n, " and w = ", before.w,
+                   ", so reads with n = ", now.n, " and r = ", now.r,
+                   " may miss them"),
+      least_r > now.n
+          ? absl::StrCat("set replication.quorum.n = ", before.n)
+          : absl::StrCat("set replication.quorum.r = ", least_r,
+                         ". Lower it only after all keys have been rewritten")};
 }
 
 }  // namespace wringer::daemon

@@ -9,6 +9,7 @@
 #define WR_ENGINE_SERVER_DAEMON_NODE_FILE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -88,6 +89,21 @@ std::string ReplacePasswords(
 // models that neither file selects.
 std::vector<std::string> DifferingSettings(const NodeFile& a,
                                            const NodeFile& b);
+
+// Whether a node with the value `now` of replication.quorum.versions can read
+// data that was written with `before`.
+bool CanReadVersions(Slice now, Slice before);
+
+struct UnsafeQuorumChange {
+  std::string reason;  // follows the name of the node
+  std::string remedy;
+};
+// Refuses new quorum settings with which reads could miss stored keys. A stored
+// key may be on only `before.w` nodes. Settings with r + w <= n never guarantee
+// that a read finds a write, so they are accepted if n does not change.
+std::optional<UnsafeQuorumChange> CheckQuorumChange(
+    const replication::QuorumOptions& before,
+    const replication::QuorumOptions& now);
 
 }  // namespace wringer::daemon
 

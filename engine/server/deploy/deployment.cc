@@ -9,24 +9,22 @@
 namespace wringer::deploy {
 namespace {
 
-// Refuses new quorum settings with which reads could miss stored keys. A stored
-// key may be on only `before.w` nodes. Settings with r + w <= n never guarantee
-// that a read finds a write, so they are accepted if n does not change.
+// Refuses the quorum settings with which the node itself would not start.
 void CheckQuorum(const DeployedNode& node,
                  const replication::QuorumOptions& before,
                  std::vector<Refusal>* refusals) {
   const replication::QuorumOptions& now = node.options.replication.quorum;
-  const auto least_r = std::max(before.n, now.n) - before.w + 1;
-  if (now.r >= least_r || (now.n == before.n && now.r + now.w <= now.n)) return;
+  if (const auto unsafe = daemon::CheckQuorumChange(before, now)) {
+    refusals->push_back(
+        {absl::StrCat(node.name, " ", unsafe->reason), unsafe->remedy});
+  }
+  const Slice stored = settings::NameOf(before.versions);
+  const Slice wanted = settings::NameOf(now.versions);
+  if (daemon::CanReadVersions(wanted, stored)) return;
   refusals->push_back(
-      {absl::StrCat(node.name, " has stored keys with n = ", before.n,
-                    " and w = ", before.w, ", so reads with n = ", now.n,
-                    " and r = ", now.r, " may miss them"),
-       least_r > now.n
-           ? absl::StrCat("set replication.quorum.n = ", before.n)
-           : absl::StrCat(
-                 "set replication.quorum.r = ", least_r,
-                 ". Lower it only after all keys have been rewritten")});
+      {absl::StrCat(node.name, " has stored keys with versions = \"", stored,
+                    "\", but the file specifies \"", wanted, "\""),
+       absl::StrCat("set replication.quorum.versions = \"", stored, "\"")});
 }
 
 void CheckDataDir(const DeployedNode& node, const NodeState& state,
