@@ -6,10 +6,11 @@
 // in different files. So a vote that was submitted before an entry is never
 // lost while the entry is kept (openraft calls this "io ordering").
 //
-// Only Open, ReadEntries and RecordStateLost may yield. The Submit functions
-// queue work for the writer fiber. `listener` is told, in order, how far the
-// stream is durable. This depends on the WAL's sync policy: with kNone and
-// kInterval, "durable" only means that the data is in the page cache.
+// Only Open, ReadEntries, RecordStateLost and DiscardHidden may yield. The
+// Submit functions queue work for the writer fiber. `listener` is told, in
+// order, how far the stream is durable. This depends on the WAL's sync policy:
+// with kNone and kInterval, "durable" only means that the data is in the page
+// cache.
 //
 // After a failed write or sync the store calls OnLogError once and ignores all
 // later Submit calls until the node restarts.
@@ -96,6 +97,14 @@ class LogStore {
   // before the current base. Used by a replica whose log turned out to conflict
   // with its leader's. The removed entries no longer count as acknowledged.
   virtual void SubmitRestart(LogPosition base) = 0;
+  // Like SubmitTruncateSuffix; or, if `after` is before base(), like
+  // SubmitRestart at index 0. But the entries stay on disk, and the next Open
+  // finds them again, until something replaces them: an append, another
+  // truncation, or a base beyond last().
+  virtual void HideAfter(LogIndex after) = 0;
+  // Durably removes the entries that HideAfter has kept. Yields only if there
+  // are any.
+  virtual void DiscardHidden() = 0;
 
   // base(), last() and TermAt() include submitted changes that are not yet
   // durable. base() is the position just before the first entry.

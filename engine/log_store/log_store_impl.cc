@@ -111,6 +111,7 @@ absl::Status LogStoreImpl::IncrementIncarnation() {
 
 void LogStoreImpl::SubmitAppend(std::vector<LogEntry>&& entries) {
   if (latched_ || entries.empty()) return;
+  WriteHiddenCut();
   Lsn end;
   for (LogEntry& entry : entries) {
     WR_CHECK(entry.index == image_.last().index.next());
@@ -129,6 +130,12 @@ void LogStoreImpl::SubmitAppend(std::vector<LogEntry>&& entries) {
 void LogStoreImpl::SubmitTruncateSuffix(LogIndex after) {
   WR_CHECK(after >= image_.base().index);
   if (latched_ || after >= image_.last().index) return;
+  WriteHiddenCut();
+  TruncateImage(after);
+  WriteTruncation();
+}
+
+void LogStoreImpl::TruncateImage(LogIndex after) {
   const std::uint64_t dropped = image_.last().index - after;
   image_.TruncateSuffix(after);
   cache_.resize(cache_.size() -
@@ -136,6 +143,9 @@ void LogStoreImpl::SubmitTruncateSuffix(LogIndex after) {
   history_ = {.truncations = history_.truncations + 1,
               .last_kept_index = after};
   LowerDurableTo(image_.last());
+}
+
+void LogStoreImpl::WriteTruncation() {
   LogPosition kept = image_.last();
   if (kept != image_.base() && WR_MUTANT(kLogRecordsDeeperCut)) {
     kept = {image_.TermAt(kept.index.prev()), kept.index.prev()};
@@ -172,6 +182,7 @@ absl::Status LogStoreImpl::RecordStateLost() {
 
 void LogStoreImpl::SubmitDropPrefix(LogPosition upto) {
   if (latched_ || upto.index <= image_.base().index) return;
+  if (image_.TermAt(upto.index) != upto.term) WriteHiddenCut();
   const std::size_t before = image_.size();
   const LogPosition old_last = image_.last();
   image_.DropPrefix(upto);
@@ -184,6 +195,11 @@ void LogStoreImpl::SubmitDropPrefix(LogPosition upto) {
   }
   while (cache_.size() > image_.size()) cache_.pop_front();
   if (old_last.index > image_.last().index) LowerDurableTo(image_.last());
+  // The record of the base would also name the last entry. A later one will.
+  if (!hidden_cut_) WriteBase();
+}
+
+void LogStoreImpl::WriteBase() {
   const wal::RecordLocation place =
       wal_.Submit(wal::RecordDurability::kDurable, SegmentPreamble());
   TrackPendingWrite(place.end, image_.last(), /*drop=*/true);
@@ -191,17 +207,49 @@ void LogStoreImpl::SubmitDropPrefix(LogPosition upto) {
 
 void LogStoreImpl::SubmitRestart(LogPosition base) {
   if (latched_) return;
+  WriteHiddenCut();
+  RestartImage(base);
+  WriteBase();
+}
+
+void LogStoreImpl::RestartImage(LogPosition base) {
   image_.Restart(base);
   cache_.clear();
   history_ = {.truncations = history_.truncations + 1,
               .last_kept_index = LogIndex{}};
   LowerDurableTo(LogPosition{});
-  const wal::RecordLocation place =
-      wal_.Submit(wal::RecordDurability::kDurable, SegmentPreamble());
-  TrackPendingWrite(place.end, base, /*drop=*/true);
+}
+
+void LogStoreImpl::HideAfter(LogIndex after) {
+  if (latched_ || after >= image_.last().index) return;
+  WriteHiddenCut();
+  hidden_cut_ = HiddenCut{.restarts = after < image_.base().index,
+                          .preamble = SegmentPreamble()};
+  if (hidden_cut_->restarts) {
+    RestartImage(LogPosition{});
+  } else {
+    TruncateImage(after);
+  }
+}
+
+void LogStoreImpl::WriteHiddenCut() {
+  if (!hidden_cut_) return;
+  const bool restarts = hidden_cut_->restarts;
+  hidden_cut_.reset();
+  restarts ? WriteBase() : WriteTruncation();
+}
+
+void LogStoreImpl::DiscardHidden() {
+  if (latched_ || !hidden_cut_) return;
+  WriteHiddenCut();
+  const Lsn end = pending_.back().wal_end;
+  while (!latched_ && !pending_.empty() && pending_.front().wal_end <= end) {
+    env_->fibers->Sleep(kMillisecond);
+  }
 }
 
 std::string LogStoreImpl::SegmentPreamble() {
+  if (hidden_cut_) return hidden_cut_->preamble;
   return EncodeState(history_, image_.base(), image_.last());
 }
 

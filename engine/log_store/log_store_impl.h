@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,8 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   void SubmitMeta(replication::Meta meta) override;
   void SubmitDropPrefix(LogPosition upto) override;
   void SubmitRestart(LogPosition base) override;
+  void HideAfter(LogIndex after) override;
+  void DiscardHidden() override;
   absl::Status RecordStateLost() override;
 
   LogPosition base() const override { return image_.base(); }
@@ -65,6 +68,12 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
     bool drops_prefix = false;
   };
 
+  // A cut of the log that `image_` has, but the WAL does not.
+  struct HiddenCut {
+    bool restarts = false;
+    std::string preamble;  // describes the log without the cut
+  };
+
   // WalListener.
   void OnDurable(Lsn end) override;
   void OnWritten(Lsn end) override;
@@ -74,6 +83,13 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   absl::Status OpenMetaCell();
   absl::StatusOr<wal::RecoveredWal> OpenWal(class LogReplay* replay);
   absl::Status IncrementIncarnation();
+  // These change only the log in memory.
+  void TruncateImage(LogIndex after);
+  void RestartImage(LogPosition base);
+  // These submit the records of such changes.
+  void WriteTruncation();
+  void WriteBase();
+  void WriteHiddenCut();
   void OnMetaDurable(MetaVersion version);
   void TrackPendingWrite(Lsn end, LogPosition log, bool drop = false);
   void LowerDurableTo(LogPosition position);
@@ -107,6 +123,7 @@ class LogStoreImpl : public LogStore, private wal::WalListener {
   LogImage image_;
   TruncationHistory history_;
   MetaContents meta_;
+  std::optional<HiddenCut> hidden_cut_;
 
   // durable_ and written_ are the values last reported to the listener.
   // `pending_` is ordered by LSN.

@@ -18,6 +18,7 @@ wringer_library(
     purger.cc
     quarantine.cc
     recovery.cc
+    reinstate.cc
     replica.cc
     responder.cc
     state/applier.cc

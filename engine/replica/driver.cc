@@ -7,6 +7,7 @@
 #include "engine/base/check.h"
 #include "engine/base/hash.h"
 #include "engine/base/marks.h"
+#include "engine/base/status_macros.h"
 #include "engine/replica/quarantine.h"
 #include "engine/replica/state/keyspace.h"
 #include "engine/txn/batch.h"
@@ -89,7 +90,12 @@ void Driver::Start(replication::Start start) {
   WR_CHECK(!started_);
   started_ = true;
   last_meta_ = start.meta.version;
+  hides_next_truncation_ =
+      (start.log.state_lost || !start.log.corrupt.empty()) &&
+      !WR_MUTANT(kReplicaDropsRejectedData);
+  started_without_data_ = parts_->state_lost;
   StepWith(std::move(start));
+  started_without_data_ |= parts_->replicator->status().lost_data;
   // If the model is still in kStarting, it found corruption in its log that it
   // must not ignore. Halt, as after any other failure.
   if (parts_->replicator->status().role == replication::Role::kStarting) {
@@ -244,7 +250,9 @@ void Driver::Persist(Ready& ready) {
     if (ready.meta.has_value()) PersistMeta(ready);
     promises_.OnTruncated(*ready.truncate_after, &unfulfillable_outputs_);
     DropUnfulfillable(unfulfillable_outputs_);
-    if (*ready.truncate_after < parts_->log->base().index) {
+    if (std::exchange(hides_next_truncation_, false)) {
+      parts_->log->HideAfter(*ready.truncate_after);
+    } else if (*ready.truncate_after < parts_->log->base().index) {
       parts_->log->SubmitRestart(LogPosition{});
     } else {
       parts_->log->SubmitTruncateSuffix(*ready.truncate_after);
@@ -783,19 +791,31 @@ bool Driver::IsRestorable(const absl::Status& failure) const {
          !parts_->options.executes_whole_log;
 }
 
+absl::Status Driver::SetStateAside(bool was_complete) {
+  env::FileSystem* const files = parts_->env->files;
+  const ReplicaOptions& options = parts_->options;
+  // Record the loss on disk. With a log this is not needed: recovery finds an
+  // empty state and a log whose first entries are gone.
+  if (!parts_->has_log()) WR_RETURN_IF_ERROR(parts_->log->RecordStateLost());
+  if (was_complete || WR_MUTANT(kReplicaDropsRejectedData)) {
+    WR_ASSIGN_OR_RETURN(const auto earlier, ListQuarantined(files, options));
+    WR_RETURN_IF_ERROR(RemoveQuarantined(files, options, earlier));
+  }
+  return Quarantine(files, options,
+                    parts_->reinstated ? QuarantineReason::kCorruptAgain
+                                       : QuarantineReason::kCorrupt)
+      .status();
+}
+
 void Driver::OnStorageEngineFailed(const absl::Status& why) {
   if (halted_ || !IsRestorable(why)) return Halt(why);
+  // If the replica started without its data, its earlier copies are either
+  // still needed, or are removed by RemoveQuarantineIfRestored.
+  const bool was_complete = started_ && !started_without_data_;
   StopParts();
-  parts_->env->fibers->Spawn("damaged copy", [this, why] {
+  parts_->env->fibers->Spawn("damaged copy", [this, why, was_complete] {
     parts_->observer->OnStateLost(parts_->options.replication.self, why);
-    absl::Status aside;
-    // Record the loss on disk. With a log this is not needed: recovery finds an
-    // empty state and a log whose first entries are gone.
-    if (!parts_->has_log()) aside = parts_->log->RecordStateLost();
-    if (aside.ok()) {
-      aside =
-          QuarantineDir(parts_->env->files, parts_->options.engine.directory);
-    }
+    const absl::Status aside = SetStateAside(was_complete);
     if (!aside.ok()) return ReportHalt(why);
     WR_MARK(kDamagedStateSetAside);
     ReportHalt(
@@ -818,17 +838,17 @@ void Driver::OnDiverged() {
     // too.
     parts_->observer->OnStateLost(parts_->options.replication.self,
                                   absl::AbortedError(why.message()));
-    env::FileSystem* const files = parts_->env->files;
-    const std::string& data = parts_->options.engine.directory;
-    absl::Status aside = QuarantineDir(files, parts_->options.log.directory);
-    if (aside.ok()) aside = QuarantineDir(files, data);
-    if (!aside.ok()) return ReportHalt(why, /*diverged=*/true);
+    const ReplicaOptions& options = parts_->options;
+    const absl::StatusOr<std::string> suffix =
+        Quarantine(parts_->env->files, options, QuarantineReason::kDiverged);
+    if (!suffix.ok()) return ReportHalt(why, /*diverged=*/true);
     ReportHalt(
         absl::DataLossError(absl::StrCat(
             why.message(),
             "; after a restart, it recovers its data from them. The old data "
             "is kept in ",
-            parts_->options.log.directory, ".damaged and ", data, ".damaged")),
+            options.log.directory, *suffix, " and ", options.engine.directory,
+            *suffix)),
         /*diverged=*/true);
   });
 }
@@ -837,8 +857,12 @@ void Driver::RemoveQuarantineIfRestored() {
   if (parts_->replicator->status().lost_data) return;
   parts_->state_lost = false;
   parts_->env->fibers->Spawn("damaged copy", [this] {
-    const absl::Status removed = RemoveQuarantinedDir(
-        parts_->env->files, parts_->options.engine.directory);
+    env::FileSystem* const files = parts_->env->files;
+    const auto copies = ListQuarantined(files, parts_->options);
+    if (halted_) return;  // the list may include the data that it had got back
+    const absl::Status removed =
+        copies.ok() ? RemoveQuarantined(files, parts_->options, *copies)
+                    : copies.status();
     if (removed.ok()) return;
     parts_->env->trace->Log(Component::kNode, "node.damaged_copy_left",
                             removed.message());

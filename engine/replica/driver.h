@@ -154,13 +154,20 @@ class Driver final : public Host,
   // If other replicas can restore the data, first renames the directories of
   // the log and the storage engine (quarantine.h).
   void OnDiverged();
-  // Removes the renamed directory of the storage engine once the replica has
-  // got its data back from other replicas.
+  // Renames the directory of the storage engine (quarantine.h). With
+  // `was_complete`, the data in it has replaced all earlier copies. May yield.
+  absl::Status SetStateAside(bool was_complete);
+  // Removes the renamed directories of the storage engine once the replica has
+  // got its data back.
   void RemoveQuarantineIfRestored();
 
   ReplicaComponents* const parts_;
   bool started_ = false;
   bool durable_before_start_ = false;
+  // The model will cut the log because it is corrupt, or has no state to
+  // continue. Other replicas may be unable to replace these entries.
+  bool hides_next_truncation_ = false;
+  bool started_without_data_ = false;
   bool halted_ = false;
   bool halted_by_full_disk_ = false;  // halted because the disk is full
 

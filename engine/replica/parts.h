@@ -39,9 +39,11 @@ struct ReplicaComponents {
   std::unique_ptr<log_store::LogStore> log;
   // Corrupt entries at the last recovery.
   std::vector<LogIndex> corrupt_entries;
-  // True if the replica started without its state and has not got it back yet.
-  // A quarantined copy of the state may still be on disk.
+  // True if the replica found no state when it started, and quarantined copies
+  // of the state may still be on disk.
   bool state_lost = false;
+  // True if this start took its state from a quarantined copy (reinstate.h).
+  bool reinstated = false;
   std::unique_ptr<storage::StorageEngine> engine;
   std::unique_ptr<replication::Replicator> replicator;
   std::unique_ptr<Outbox> outbox;

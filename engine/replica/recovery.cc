@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/replica/reinstate.h"
 #include "engine/storage/names.h"
 
 namespace wringer::replica {
@@ -149,6 +150,40 @@ absl::Status CheckJournalExists(env::FileSystem* files,
       absl::StrCat("the files in ", dir, " are missing"));
 }
 
+// An empty engine cannot execute a log whose first entries are gone.
+absl::Status ReinstateStateIfLost(ReplicaComponents& parts,
+                                  const RecoveredLog& recovered) {
+  const LogStore& log = *parts.log;
+  if (parts.applier->applied() != LogPosition{} ||
+      log.base().index == LogIndex{0} ||
+      !parts.replicator->capabilities().restores_state) {
+    return absl::OkStatus();
+  }
+  const auto fits_log = [&](LogPosition applied) {
+    return applied.index >= log.base().index &&
+           LogContinuesState(log, recovered, applied);
+  };
+  return ReinstateState(parts, fits_log).status();
+}
+
+absl::Status ReinstateStoreIfLost(ReplicaComponents& parts,
+                                  log_store::RecoveryResult* recovery) {
+  RecoveredLog& log = recovery->log;
+  const Slice meta = recovery->meta.bytes;
+  parts.state_lost = log.promises_unknown && !meta.empty();
+  if (!parts.state_lost && !parts.replicator->RecordsLostStore(meta))
+    return absl::OkStatus();
+  const auto has_files = [&](const storage::EngineOptions& copy) {
+    return CheckJournalExists(parts.env->files, copy);
+  };
+  WR_ASSIGN_OR_RETURN(const Reinstatement result,
+                      ReinstateStore(parts, has_files));
+  log.state_lost = result == Reinstatement::kNotPossible;
+  log.state_reinstated = result == Reinstatement::kDone;
+  parts.state_lost |= log.state_lost;
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<replication::Start> RecoverState(
@@ -169,6 +204,7 @@ absl::StatusOr<replication::Start> RecoverState(
   replication::Start start;
   if (parts.has_log()) {
     WR_RETURN_IF_ERROR(parts.applier->Load());
+    WR_RETURN_IF_ERROR(ReinstateStateIfLost(parts, recovery.log));
     start.applied = parts.applier->applied();
     start.config = parts.applier->config();
     WR_RETURN_IF_ERROR(ReconcileLogWithState(
@@ -186,11 +222,11 @@ absl::StatusOr<replication::Start> RecoverState(
         KnownCommittedIndex(*parts.log, recovery.log, parts.options);
   } else {
     WR_RETURN_IF_ERROR(parts.merge_applier->Load());
+    WR_RETURN_IF_ERROR(ReinstateStoreIfLost(parts, &recovery));
     start.newest_version_time = parts.merge_applier->max_version_time();
-    parts.state_lost =
-        recovery.log.promises_unknown && !recovery.meta.bytes.empty();
     parts.corrupt_entries = recovery.log.corrupt;
   }
+  parts.state_lost |= parts.reinstated;
   start.log = std::move(recovery.log);
   start.meta = std::move(recovery.meta);
   start.incarnation = recovery.incarnation;

@@ -13,8 +13,8 @@ namespace wringer::replica {
 // Then makes the log continue from that position. `log` is the result of
 // opening the log store. May yield. Returns kDataLoss if the state is corrupt,
 // or if entries between the state and the log are missing. Exception: if the
-// engine is empty and the model can restore the state, sets
-// RecoveredLog::state_lost instead.
+// engine is empty and the model can restore the state, tries the quarantined
+// copies (reinstate.h), and sets RecoveredLog::state_lost if that fails.
 absl::StatusOr<replication::Start> RecoverState(ReplicaComponents& parts,
                                                 log_store::RecoveryResult log);
 

@@ -536,6 +536,9 @@ class Replicator {
   virtual const Status& status() const = 0;
   virtual const Capabilities& capabilities() const = 0;
   virtual ElectionView election() const { return {}; }
+  // For models without a log: whether this stored hard state, which may be
+  // empty, says that the store lacks data. May be called before Start.
+  virtual bool RecordsLostStore(Slice /*meta*/) const { return false; }
   // A heartbeat for `to` that may overtake the entries before it; nullopt if
   // `to` needs none. The driver sends it while ordinary heartbeats would wait
   // behind bulk data. REQUIRES: this replica leads.

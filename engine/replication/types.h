@@ -79,7 +79,11 @@ struct RecoveredLog {
   bool promises_unknown = false;
   // The state before `base` is lost, so the entries cannot be executed and the
   // replica needs a replica snapshot. The entries may have been promised.
+  // Without a log: data that the replica has set aside is missing in its store.
   bool state_lost = false;
+  // Without a log: all data that the replica had set aside is in its store
+  // again.
+  bool state_reinstated = false;
 };
 
 // Epoch numbers are divided into ranges of this size, called rounds. The config

@@ -124,7 +124,8 @@ bool MayExplainHalt(const LedgerEntry& entry, const Halt& halt,
            !TraitsOf(scenario).syncs_its_store;
   }
   return InfoOf(kind).fault_class == FaultClass::kDiskDamage ||
-         kind == FaultKind::kForeignDisk || kind == FaultKind::kIoHang;
+         kind == FaultKind::kForeignDisk || kind == FaultKind::kIoHang ||
+         kind == FaultKind::kUnreadableData;
 }
 
 // A program that dies without a message has arbitrary last words, so the time

@@ -306,13 +306,13 @@ class FolderTest(RealTest):
         (self.n1 / "g2/data.damaged").mkdir()
         self.cluster.deploy("status")
         self.assertEqual(self.cluster.by_group("n1", "lost_writes"), {2: 0})
-        (self.n1 / "g2/log.damaged").mkdir()
+        (self.n1 / "g2/log.damaged.2").mkdir()
         self.assertEqual(self.cluster.by_group("n1", "lost_writes"), {2: 1})
         code, text = self.cluster.deploy("status", check=False)
         self.assertEqual(code, 1)
         self.assertIn(f"{self.n1}/g2/log.damaged", text)
         self.cluster.deploy("restart", "n1")
-        self.assertIn(f"{self.n1}/g2/log.damaged",
+        self.assertIn(f"{self.n1}/g2/log.damaged.2 and {self.n1}/g2/data.damaged.2",
                       (self.n1 / "log.txt").read_text(encoding="utf-8"))
 
     def test_unreadable_missing_or_other_cluster_data_directories_are_rejected(self):

@@ -198,6 +198,30 @@ class LastCopyTest(unittest.TestCase):
                     self.kill()
                     self.expect_all_keys()
 
+    def test_data_that_all_nodes_have_rejected_returns_when_it_is_readable_again(self):
+        def invert(file):
+            file.write_bytes(file.read_bytes().translate(bytes(range(255, -1, -1))))
+
+        for model in "raft", "quorum":
+            with self.subTest(model):
+                self.create(3, model, "lsm", {"replication.quorum.w": "3"})
+                for path in self.dirs:
+                    invert(path / "g2/data/manifest")
+                # They set their data aside, and restart without it; then they reject that, too.
+                self.start()
+                wait_for("the restarts", lambda: all("node.serving" in log for log in self.logs()))
+                self.kill()
+                for path in self.dirs:
+                    invert(path / "g2/data/manifest")
+                self.start()
+                wait_for("the restarts", lambda: all("node.serving" in log for log in self.logs()))
+                self.kill()
+                for path in self.dirs:
+                    invert(path / "g2/data.damaged/manifest")
+                    invert(path / "g2/data.damaged.2/manifest")
+                self.expect_all_keys()
+                wait_for("the removal of the copies", lambda: not list(self.dirs[0].parent.glob("*/g2/data.*")))
+
 
 if __name__ == "__main__":
     unittest.main()

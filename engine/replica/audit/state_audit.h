@@ -2,8 +2,8 @@
 // The digest is a hash of all user data. The replica updates it with each
 // write, unless ReplicaOptions::keeps_digest is false.
 //
-// The check reads all data, so only tools and the end of a simulated run use
-// it.
+// The check reads all data, so only tools, the end of a simulated run and
+// ../reinstate.h use it.
 #ifndef WR_ENGINE_REPLICA_AUDIT_STATE_AUDIT_H_
 #define WR_ENGINE_REPLICA_AUDIT_STATE_AUDIT_H_
 

@@ -588,7 +588,10 @@ absl::Status Applier::RunInstall(ReceivedSnapshot snapshot) {
     return absl::OkStatus();
   }
   absl::Status status = snapshot.contents->Prepare();
-  if (status.ok()) host_->OnSnapshotInstalling(at);
+  if (status.ok()) {
+    host_->OnSnapshotInstalling(at);
+    log_->DiscardHidden();  // after a crash, it would not fit the new state
+  }
   // If the snapshot ends before the log's first entry, restart the log at `at`
   // before replacing the state. A crash between the two steps then leaves the
   // old state ahead of the log, which recovery can repair.

@@ -65,6 +65,28 @@ absl::Status MergeApplier::ReportAllItems() {
   return it->status();
 }
 
+absl::Status MergeApplier::MergeRecords(const storage::WriteBatch& records) {
+  const auto merge_all = [&]() -> absl::Status {
+    for (const storage::Write& record : records.writes()) {
+      const std::string key(record.key);
+      if (!IsDataKey(key) && !IsHintKey(key)) continue;
+      Merge merge;
+      if (!DecodeVersioned(record.value, &merge.value))
+        return UnreadableValueError();
+      pending_keys_.try_emplace(key);
+      WR_ASSIGN_OR_RETURN(PendingKey * pending, Lookup(key));
+      MergeInto(*pending, merge);
+    }
+    return ApplyPending();
+  };
+  const absl::Status merged = merge_all();
+  pending_keys_.clear();
+  WR_RETURN_IF_ERROR(merged);
+  // The maintenance fiber does not run yet.
+  while (engine_->HasWork()) WR_RETURN_IF_ERROR(engine_->Work());
+  return absl::OkStatus();
+}
+
 void MergeApplier::Start() {
   env_->fibers->Spawn("merge", [this] { RunWriter(); });
   env_->fibers->Spawn("store reader", [this] { RunReader(); });

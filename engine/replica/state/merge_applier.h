@@ -39,6 +39,9 @@ class MergeApplier {
   // Reads the StoreSummary from the opened engine, and reports every item to
   // the host if the host watches the store. May yield.
   absl::Status Load();
+  // Merges the data and the hints among `records`, which were read from another
+  // engine. May yield. REQUIRES: Start was not called yet.
+  absl::Status MergeRecords(const storage::WriteBatch& records);
   void Start();
 
   // No call yields; answers come as Merged, StoreReadDone and StoreScanDone.

@@ -17,24 +17,33 @@ using wire::ReadLevelKind;
 using wire::WriteLevel;
 using wire::WriteLevelKind;
 
-std::string EncodeMeta(const ClusterView& view, bool lost_data) {
+std::string EncodeMeta(const ClusterView& view, bool lost_data,
+                       const std::optional<LogPosition>& end_before_loss) {
   std::string bytes;
   Writer w(&bytes);
   w.Id(view.epoch);
   w.Id(view.primary);
   EncodeNodes(view.in_sync, w);
   w.U8(lost_data ? 1 : 0);
+  if (end_before_loss) {
+    w.Id(end_before_loss->term);
+    w.Id(end_before_loss->index);
+  }
   w.Flush();
   return bytes;
 }
 
 // The meta cell has a checksum, so invalid bytes here are a bug of this code.
-void DecodeMeta(Slice bytes, ClusterView* view, bool* lost_data) {
+void DecodeMeta(Slice bytes, ClusterView* view, bool* lost_data,
+                std::optional<LogPosition>* end_before_loss) {
   Reader r(bytes);
   view->epoch = r.ReadId<Epoch>();
   view->primary = r.ReadId<NodeId>();
   view->in_sync = DecodeNodes(r);
   *lost_data = r.U8() != 0;
+  if (r.remaining() > 0) {
+    *end_before_loss = LogPosition{r.ReadId<Term>(), r.ReadId<LogIndex>()};
+  }
   WR_CHECK(r.done());
 }
 
@@ -177,28 +186,49 @@ void PrimaryBackup::OnApplied(LogPosition upto, Ready& ready) {
   }
 }
 
+// A corrupt entry may have been acknowledged, and its content is lost. Keeps
+// the entries before it, truncates the rest and sets `lost_data_`, as after a
+// disk loss. If the state before the log is lost, drops all entries. The driver
+// leaves them on disk until a primary replaces them, so a later start may find
+// that nothing is lost.
+void PrimaryBackup::RecoverLog(const Start& start, Ready& ready) {
+  const RecoveredLog& found = start.log;
+  const LogPosition end = log_.last();
+  if (found.state_lost) {
+    log_.Reset(RecoveredLog{});
+    ready.truncate_after = LogIndex{0};
+  } else if (!found.corrupt.empty()) {
+    log_.TruncateAfter(found.corrupt.front().prev());
+    ready.truncate_after = log_.last().index;
+  }
+  const bool blank = found.promises_unknown && !options_.bootstrap;
+  if (blank || found.end_lost) {
+    if (std::exchange(end_before_loss_, std::nullopt)) PersistView(ready);
+    SetLostData(true, ready);
+  } else if (ready.truncate_after) {
+    // The term of a corrupt entry is unknown.
+    const bool known =
+        found.corrupt.empty() || found.corrupt.back() < end.index;
+    if (!lost_data_ ||
+        (end_before_loss_ && (!known || *end_before_loss_ < end))) {
+      end_before_loss_ = known ? std::optional(end) : std::nullopt;
+      if (lost_data_) PersistView(ready);
+    }
+    SetLostData(true, ready);
+  } else if (end_before_loss_ == end) {
+    SetLostData(false, ready);
+  }
+}
+
 void PrimaryBackup::OnStart(const Start& start, Ready& ready) {
   WR_CHECK(status_.role == Role::kStarting);
   read_index_id_ = FirstRequestId(start);
   log_.Reset(start.log);
   meta_version_ = start.meta.version;
   if (!start.meta.bytes.empty()) {
-    DecodeMeta(start.meta.bytes, &view_, &lost_data_);
+    DecodeMeta(start.meta.bytes, &view_, &lost_data_, &end_before_loss_);
   }
-  // A corrupt entry may have been acknowledged, and its content is lost. Keep
-  // the entries before it, truncate the rest and set `lost_data_`, as after a
-  // disk loss. If the state before the log is lost, drop all entries.
-  if (start.log.state_lost) {
-    log_.Reset(RecoveredLog{});
-    ready.truncate_after = LogIndex{0};
-    SetLostData(true, ready);
-  } else if (!start.log.corrupt.empty()) {
-    log_.TruncateAfter(start.log.corrupt.front().prev());
-    ready.truncate_after = log_.last().index;
-    SetLostData(true, ready);
-  }
-  const bool blank = start.log.promises_unknown && !options_.bootstrap;
-  if (blank || start.log.end_lost) SetLostData(true, ready);
+  RecoverLog(start, ready);
   const bool acks_unsynced =
       model_options_.acked_by == AckedBy::kRemoteWrite ||
       options_.durable_level != wire::WriteLevelKind::kLocal;
@@ -529,7 +559,8 @@ void PrimaryBackup::PromoteItself(Ready& ready) {
 
 void PrimaryBackup::PersistView(Ready& ready) {
   ++meta_version_;
-  ready.meta = Meta{meta_version_, EncodeMeta(view_, lost_data_)};
+  ready.meta =
+      Meta{meta_version_, EncodeMeta(view_, lost_data_, end_before_loss_)};
 }
 
 // The flag is stored on disk, because after the next boot the loss may not be
@@ -537,6 +568,7 @@ void PrimaryBackup::PersistView(Ready& ready) {
 void PrimaryBackup::SetLostData(bool lost_data, Ready& ready) {
   if (lost_data_ == lost_data) return;
   lost_data_ = lost_data;
+  if (!lost_data) end_before_loss_.reset();
   PersistView(ready);
 }
 

@@ -154,6 +154,7 @@ class PrimaryBackup : public Replicator {
   // the config service can choose the same number: see kEpochsPerRound.
   void PromoteItself(Ready& ready);
   void PersistView(Ready& ready);
+  void RecoverLog(const Start& start, Ready& ready);
   void SetLostData(bool lost_data, Ready& ready);
   bool MayPromoteItself() const;
 
@@ -313,6 +314,9 @@ class PrimaryBackup : public Replicator {
   // The disk was lost or corrupted. This node may not lead until it has been
   // brought up to date.
   bool lost_data_ = false;
+  // With `lost_data_`: where the log ended before this node gave up a part of
+  // it, if that is known. An intact log with this end lacks nothing.
+  std::optional<LogPosition> end_before_loss_;
   bool got_view_ = false;  // from the config service, since boot
   // This node may have lost entries that it had acknowledged, with its disk or
   // because it did not sync them. It has not compared its log with the

@@ -14,6 +14,32 @@ using wire::Outcome;
 using wire::ReadLevelKind;
 using wire::WriteLevelKind;
 
+namespace {
+
+// The meta cell, as ExtendBound writes it.
+struct QuorumHardState {
+  std::uint64_t clock_bound = 0;
+  std::uint64_t rebuild_id = 0;  // 0: no rebuild
+};
+
+// The meta cell has a checksum, so invalid bytes here are a bug of this code.
+QuorumHardState DecodeQuorumHardState(Slice bytes) {
+  if (bytes.empty()) return {};
+  Reader r(bytes);
+  const QuorumHardState state{.clock_bound = r.U64(), .rebuild_id = r.U64()};
+  WR_CHECK(r.done());
+  return state;
+}
+
+// See Rebuild::rebuild_id. Never 0.
+std::uint64_t RebuildIdOf(std::uint64_t random, bool old_copy) {
+  const std::uint64_t odd = random | 1;
+  if (!old_copy) return odd;
+  return odd == 1 ? 2 : odd - 1;
+}
+
+}  // namespace
+
 Capabilities QuorumCapabilities(const ReplicationOptions& options) {
   Capabilities c;
   const QuorumOptions& q = options.quorum;
@@ -98,29 +124,29 @@ void QuorumReplicator::Step(const Input& input, Ready& ready) {
   std::visit(Dispatch{*this, ready}, input.body);
 }
 
+bool QuorumReplicator::RecordsLostStore(Slice meta) const {
+  return DecodeQuorumHardState(meta).rebuild_id != 0;
+}
+
 void QuorumReplicator::OnStart(const Start& start, Ready& ready) {
   WR_CHECK(status_.role == Role::kStarting);
   status_.role = Role::kPeer;
   meta_version_ = start.meta.version;
   next_id_ = FirstRequestId(start);
-  if (!start.meta.bytes.empty()) {
-    // The meta cell has a checksum, so invalid bytes here are a bug of this
-    // code.
-    Reader r(start.meta.bytes);
-    clock_bound_ = r.U64();
-    const std::uint64_t rebuild_id = r.U64();
-    WR_CHECK(r.done());
-    // Versions up to the stored bound may have been used before the restart,
-    // so continue above it (rule 3 in quorum_replicator.h).
-    last_timestamp_ = clock_bound_;
-    durable_clock_bound_ = clock_bound_;
-    if (rebuild_id != 0) rebuild_.emplace().rebuild_id = rebuild_id;
-  }
+  const QuorumHardState stored = DecodeQuorumHardState(start.meta.bytes);
+  // Versions up to the stored bound may have been used before the restart, so
+  // continue above it (rule 3 in quorum_replicator.h).
+  last_timestamp_ = durable_clock_bound_ = clock_bound_ = stored.clock_bound;
+  if (stored.rebuild_id != 0) rebuild_.emplace().rebuild_id = stored.rebuild_id;
   if (start.log.promises_unknown && !options_.bootstrap && !rebuilding()) {
     WR_MARK(kQuorumForgot);
-    const std::uint64_t life = start.entropy | 1;
-    const bool old_copy = start.newest_version_time > 0 && life != 1;
-    rebuild_.emplace().rebuild_id = old_copy ? life - 1 : life;
+    rebuild_.emplace().rebuild_id =
+        RebuildIdOf(start.entropy, start.newest_version_time > 0);
+  }
+  // Other nodes rebuild from an old copy, so it must have all that was kept.
+  if (rebuilding() && (start.log.state_lost || start.log.state_reinstated)) {
+    rebuild_->rebuild_id =
+        RebuildIdOf(rebuild_->rebuild_id, start.log.state_reinstated);
   }
   // Versions in the store may come from clocks that were ahead of this one;
   // new versions must be greater than those as well.

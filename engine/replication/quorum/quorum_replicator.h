@@ -33,7 +33,8 @@
 //     delayed, because another disk may be lost soon. With W > 2, a rebuild may
 //     skip nodes that do not respond. Then it waits for the limited time in
 //     which their operations count copies. Only this case needs clocks: their
-//     rates may differ by at most a quarter.
+//     rates may differ by at most a quarter. Data that a node had rejected and
+//     could read again later counts as an old copy.
 //  8. With scope = region, W and R count only owners in the coordinator's
 //     region (except at write level `all`), and the other regions get a write
 //     afterwards. Regions may write a key at the same time. With versions =
@@ -106,6 +107,7 @@ class QuorumReplicator : public Replicator {
   void Step(const Input& input, Ready& ready) override;
   const Status& status() const override { return status_; }
   const Capabilities& capabilities() const override { return capabilities_; }
+  bool RecordsLostStore(Slice meta) const override;
 
  private:
   // An operation of a client that this node coordinates.

@@ -254,8 +254,10 @@ void Raft::RecoverCorruptLog(const Start& start, Ready& ready) {
 
 // The data of the storage engine is lost, so this node needs a replica
 // snapshot. It drops its whole log, as rule 6 does with corrupt entries. It
-// keeps its vote and `promised_log_end_`.
+// keeps its vote and `promised_log_end_`. The driver leaves the entries on disk
+// until a leader replaces them.
 void Raft::RecoverLostState(const Start& start) {
+  kept_log_membership_ = *membership_log_.changes().begin();
   promised_log_end_ = std::max(promised_log_end_, LastIntactPosition(start));
   truncate_after_ = LogIndex{0};
   log_.Reset(RecoveredLog{});
@@ -275,17 +277,19 @@ void Raft::PersistMeta(Ready& ready) {
   // Recovery needs only the membership at the base of the log. It finds later
   // ones in the log, or in the state (RecoverMembers). A list of all of them
   // would outgrow the meta cell.
-  w.Varint(snapshot_download_.installing() ? 2 : 1);
-  const auto put = [&w](LogIndex index, const Membership& membership) {
+  const auto& [since, at_base] = *membership_log_.changes().begin();
+  std::map<LogIndex, const Membership*> bases = {{since, &at_base}};
+  if (kept_log_membership_ && log_.base().index == LogIndex{0})
+    bases[kept_log_membership_->first] = &kept_log_membership_->second;
+  if (snapshot_download_.installing())
+    bases[snapshot_download_.position().index] = &snapshot_membership_;
+  w.Varint(bases.size());
+  for (const auto& [index, membership] : bases) {
     w.Id(index);
     std::string encoded;
-    EncodeMembership(membership, &encoded);
+    EncodeMembership(*membership, &encoded);
     w.Bytes(encoded);
-  };
-  const auto& [since, at_base] = *membership_log_.changes().begin();
-  put(since, at_base);
-  if (snapshot_download_.installing())
-    put(snapshot_download_.position().index, snapshot_membership_);
+  }
   w.Flush();
   required_meta_version_ = ++meta_version_;
   const std::pair vote(term_, voted_for_);

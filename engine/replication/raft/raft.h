@@ -372,6 +372,9 @@ class Raft : public Replicator {
   SnapshotDownload snapshot_download_;
   // Valid while snapshot_download_.installing().
   Membership snapshot_membership_;
+  // The membership at the base of the log that RecoverLostState has given up,
+  // and its index. That log returns if its state does.
+  std::optional<std::pair<LogIndex, Membership>> kept_log_membership_;
 };
 
 }  // namespace wringer::replication::raft

@@ -445,6 +445,16 @@ bool HasMarkerFile(const std::string& dir, Slice name) {
   return ::access(absl::StrCat(dir, "/", name).c_str(), F_OK) == 0;
 }
 
+std::string DivergedSuffix(const std::string& group_dir) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(group_dir, error), end;
+       !error && at != end; at.increment(error)) {
+    const std::string name = at->path().filename();
+    if (name.starts_with("log.damaged")) return name.substr(name.find('.'));
+  }
+  return "";
+}
+
 absl::Status DataDir::WriteIdentity() {
   ++identity_.version;
   return WriteIdentityCopy(IdPath(path_), /*flags=*/0, identity_);

@@ -77,6 +77,11 @@ absl::StatusOr<Identity> DecodeIdentity(Slice bytes);
 absl::Status CreateMarkerFile(const std::string& dir, Slice name);
 bool HasMarkerFile(const std::string& dir, Slice name);
 
+// If the replica in `group_dir` had executed entries that its group has lost,
+// returns the suffix of the directories that keep them, such as ".damaged"
+// (replica/quarantine.h). Otherwise returns "". Blocks on the disk.
+std::string DivergedSuffix(const std::string& group_dir);
+
 // The initial contents of a new node's directory.
 struct NewNode {
   Identity identity;

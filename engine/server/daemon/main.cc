@@ -146,7 +146,7 @@ std::vector<std::string> DivergedGroups(const std::string& dir) {
   std::error_code error;
   for (fs::directory_iterator at(dir, error), end; !error && at != end;
        at.increment(error)) {
-    if (HasMarkerFile(at->path(), "log.damaged")) {
+    if (!DivergedSuffix(at->path()).empty()) {
       groups.push_back(at->path().filename());
     }
   }
@@ -368,11 +368,11 @@ int Serve(const CommandLine& line, OpenedNode opened) {
   LogStartup(dir->identity(), opened.options, members->size());
   for (const std::string& group : DivergedGroups(line.data)) {
     const std::string path = absl::StrCat(line.data, "/", group);
-    std::fprintf(stderr,
-                 "wringerd: the cluster has lost writes that this node had "
-                 "applied. They are kept in %s/log.damaged and "
-                 "%s/data.damaged\n",
-                 path.c_str(), path.c_str());
+    const std::string suffix = DivergedSuffix(path);
+    PrintError(
+        0, absl::StrCat("the cluster has lost writes that this node had "
+                        "applied. They are kept in ",
+                        path, "/log", suffix, " and ", path, "/data", suffix));
   }
   Process process(std::move(opened.options), std::move(opened.dir),
                   [&line] { return LoadOptions(line); });

@@ -751,7 +751,9 @@ std::string Process::WhyNoLeader(const replication::Status& status) const {
                "stale, so it needs the other nodes: start all of them. "
                "If `members` names a node that was removed or never became a "
                "voter, remove it from the list"
-             : "no leader; this node has lost data and needs the others";
+             : "no leader; this node has lost data and needs the others. If "
+               "they have rejected their data too, remove the cause and "
+               "restart all nodes";
 }
 
 std::string Process::WhyBehind(const replica::Replica& replica) const {

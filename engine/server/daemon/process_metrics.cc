@@ -322,9 +322,9 @@ std::string Process::Metrics() const {
   text.Gauge("lost_writes",
              "1 while this node keeps writes that the cluster has lost");
   for (const auto& replica : node_->replicas()) {
-    const std::string kept =
-        absl::StrCat("g", replica->group().value(), "/log.damaged");
-    text.Add(GroupLabel(*replica), HasMarkerFile(dir_->path(), kept) ? 1 : 0);
+    const std::string kept = DivergedSuffix(
+        absl::StrCat(dir_->path(), "/g", replica->group().value()));
+    text.Add(GroupLabel(*replica), kept.empty() ? 0 : 1);
     live_bytes += replica->engine_stats().live_bytes;
     checkpoints += replica->engine_stats().checkpoints;
   }

@@ -170,8 +170,8 @@ std::string AlertsText(const Request& request,
           &text, "  ! the cluster has lost writes that ", nodes[i].name,
           " had applied. They may have been acknowledged.\n"
           "    They are kept in ",
-          path, "/log.damaged and ", path,
-          "/data.damaged.\n"
+          path, "/log.damaged* and ", path,
+          "/data.damaged*.\n"
           "    To clear this warning, move both out of the node's directory\n");
     }
   }

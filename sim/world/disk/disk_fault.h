@@ -54,6 +54,8 @@ struct IoFault {
   // The call never returns, instead of failing: its fiber waits until the node
   // dies. For kRead, kWrite, kSync, kMetadata and kLookup.
   bool hangs = false;
+  // kRead: the error is kDataLoss, as for a bad sector, not kUnavailable.
+  bool reports_corruption = false;
   // kMisdirectRead: every later read of the page returns the wrong bytes too,
   // until it is rewritten.
   bool sticky = false;

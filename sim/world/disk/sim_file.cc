@@ -70,8 +70,10 @@ absl::Status SimFile::ReadAt(std::uint64_t offset, std::size_t n,
   WR_RETURN_IF_ERROR(view_->BlockIfHangInjected(DiskOp::kRead, inode_->path));
   if (const IoFault* fault =
           disk().faults_.Check(DiskOp::kRead, inode_->path)) {
-    return Error("read",
-                 absl::StrCat("I/O error (fault ", fault->id.value(), ")"));
+    const absl::Status error = Error(
+        "read", absl::StrCat("I/O error (fault ", fault->id.value(), ")"));
+    return fault->reports_corruption ? absl::DataLossError(error.message())
+                                     : error;
   }
   const std::uint64_t size = inode_->bytes.size();
   if (offset >= size || n == 0) {

@@ -53,6 +53,8 @@ std::unique_ptr<Injector> NewInjector(const InjectorContext& context) {
     case FaultKind::kOldDisk:
     case FaultKind::kForeignDisk:
       return NewOldDiskInjector(context);
+    case FaultKind::kUnreadableData:
+      return NewUnreadableDataInjector(context);
     case FaultKind::kConfig:
     case FaultKind::kMembership:
     case FaultKind::kSplitShard:

@@ -2,8 +2,8 @@
 // the effect at any time.
 //
 // There is one file for each family: process.cc, cpu.cc, network.cc, clock.cc,
-// disk.cc, old_disk.cc, config.cc. To add a kind, add its injector there and a
-// line to NewInjector.
+// disk.cc, old_disk.cc, unreadable_data.cc, config.cc. To add a kind, add its
+// injector there and a line to NewInjector.
 #ifndef WR_SIM_WORLD_FAULT_INJECTOR_H_
 #define WR_SIM_WORLD_FAULT_INJECTOR_H_
 
@@ -77,6 +77,8 @@ std::unique_ptr<Injector> NewNetworkInjector(const InjectorContext& context);
 std::unique_ptr<Injector> NewClockInjector(const InjectorContext& context);
 std::unique_ptr<Injector> NewDiskInjector(const InjectorContext& context);
 std::unique_ptr<Injector> NewOldDiskInjector(const InjectorContext& context);
+std::unique_ptr<Injector> NewUnreadableDataInjector(
+    const InjectorContext& context);
 std::unique_ptr<Injector> NewConfigInjector(const InjectorContext& context);
 // Does nothing. For the self-test of the ledger.
 std::unique_ptr<Injector> NewInertInjector();

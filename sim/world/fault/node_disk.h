@@ -9,6 +9,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "sim/world/disk/sim_disk.h"
@@ -39,6 +40,8 @@ class NodeDisk {
   NodeDisk& operator=(const NodeDisk&) = delete;
 
   SimDisk& disk() { return *disk_; }
+  // Selects the files with the node's data, like IoFault::path; by default all.
+  std::string data_path;
   // Callbacks for components that must know about corruption, such as oracles.
   std::function<void(const DiskLosses&)> on_losses = [](const DiskLosses&) {};
   std::function<void(bool read)> on_error = [](bool) {};  // a file call fails

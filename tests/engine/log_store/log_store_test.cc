@@ -215,6 +215,34 @@ TEST(LogStore, DroppedPrefixIsGoneAfterRestart) {
   EXPECT_EQ(again.recovery().log.entries, Entries(1, 5, 6));
 }
 
+TEST(LogStore, HiddenEntriesStayOnDiskUntilTheyAreReplaced) {
+  // Hides the whole log, or the entries after index 4.
+  for (const std::uint64_t after : {0U, 4U}) {
+    FakeDisk disk;
+    {
+      LogBoot boot(&disk);
+      boot.Append(1, 1, 6);
+      boot.Do([](LogStore& s) { s.SubmitDropPrefix(At(1, 2)); });
+      boot.Do([&](LogStore& s) { s.HideAfter(LogIndex{after}); });
+      EXPECT_EQ(boot.store().last().index, LogIndex{after});
+      EXPECT_EQ(boot.store().durable().log, boot.store().last());
+      if (after > 0) boot.Do([](LogStore& s) { s.SubmitDropPrefix(At(1, 3)); });
+      boot.Do([](LogStore& s) { s.SubmitMeta({MetaVersion{1}, "vote"}); });
+    }
+    {
+      LogBoot boot(&disk);
+      EXPECT_EQ(boot.recovery().log.entries, Entries(1, 3, 6));
+      boot.Do([&](LogStore& s) { s.HideAfter(LogIndex{after}); });
+      boot.Append(2, after + 1, after + 1);
+    }
+    disk.Crash([] { return false; });
+    LogBoot boot(&disk);
+    EXPECT_EQ(boot.store().last(), At(2, after + 1));
+    EXPECT_EQ(boot.store().base(), after == 0 ? LogPosition{} : At(1, 2));
+    EXPECT_TRUE(boot.recovery().log.corrupt.empty());
+  }
+}
+
 TEST(LogStore, ReportsTheDiskUsageOfItsEntries) {
   FakeDisk disk;
   std::uint64_t all = 0;

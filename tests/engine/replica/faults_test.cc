@@ -4,6 +4,7 @@
 
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include "engine/base/random.h"
 #include "engine/client/batches.h"
@@ -343,6 +344,60 @@ TEST_P(DamagedStateTest, CorruptReplicaIsRestoredFromItsPeers) {
     EXPECT_EQ(cluster.Get("key" + std::to_string(i), level).reply.value,
               std::string(100, 'v'))
         << i;
+  }
+  EXPECT_EQ(cluster.recorder().states_differ, 0u);
+  EXPECT_EQ(cluster.defects(), 0u);
+}
+
+// No node can replace the data of another, however often they restart.
+TEST_P(DamagedStateTest, DataThatAllNodesRejectedReturnsWithItsCauseGone) {
+  const auto& [model, engine] = GetParam();
+  TestClusterOptions options = Small(model, 3, 1);
+  options.link = {};
+  options.adjust = [kind = engine,
+                    small = options.adjust](ReplicaOptions* node) {
+    small(node);
+    node->engine.engine = kind;
+    node->engine.journal = node->replication.model == "quorum";
+    node->replication.raft.keep_entries = 5;
+  };
+  TestCluster cluster(options);
+  cluster.BootAll();
+  for (int i = 0; i < 200; ++i) {
+    cluster.Put("key" + std::to_string(i), std::string(100, 'v'));
+  }
+  const std::vector<NodeId> nodes = {NodeId{1}, NodeId{2}, NodeId{3}};
+  const auto restart_all = [&] {
+    for (const NodeId id : nodes) cluster.PowerLoss(id);
+    for (const NodeId id : nodes) cluster.Boot(id);
+    cluster.Run(kSecond);
+  };
+  const sim::IoFaultId cause{7};
+  for (const NodeId id : nodes) {
+    EXPECT_EQ(cluster.node(id).Inspect().log_base.index > LogIndex{0},
+              std::string(model) == "raft");
+    cluster.disk(id).AddFault({.id = cause,
+                               .path = "/engine",
+                               .count = 0,
+                               .reports_corruption = true});
+  }
+  for (int i = 0; i < 4; ++i) restart_all();
+  ASSERT_GE(cluster.recorder().halts.size(), nodes.size());
+  for (const NodeId id : nodes) cluster.disk(id).RemoveFault(cause);
+  restart_all();
+  const wire::ReadLevelKind level = std::string(model) == "quorum"
+                                        ? wire::ReadLevelKind::kQuorum
+                                        : wire::ReadLevelKind::kStrong;
+  for (int i = 0; i < 200; ++i) {
+    ASSERT_EQ(cluster.Get("key" + std::to_string(i), level).reply.value,
+              std::string(100, 'v'))
+        << i;
+  }
+  cluster.Run(kSecond);
+  for (const NodeId id : nodes) {
+    for (const std::string& file : cluster.disk(id).VisibleImage().Files()) {
+      EXPECT_EQ(file.find("/engine."), std::string::npos) << file;
+    }
   }
   EXPECT_EQ(cluster.recorder().states_differ, 0u);
   EXPECT_EQ(cluster.defects(), 0u);

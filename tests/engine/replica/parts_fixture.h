@@ -39,6 +39,8 @@ class FakeLog : public log_store::LogStore {
     entries_.clear();
   }
   void SubmitRestart(LogPosition base) override { SubmitDropPrefix(base); }
+  void HideAfter(LogIndex after) override { SubmitTruncateSuffix(after); }
+  void DiscardHidden() override {}
   absl::Status RecordStateLost() override { return absl::OkStatus(); }
   LogPosition base() const override { return base_; }
   LogPosition last() const override {

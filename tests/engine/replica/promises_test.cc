@@ -21,6 +21,8 @@ class MarksOnly : public log_store::LogStore {
   void SubmitMeta(replication::Meta) override {}
   void SubmitDropPrefix(LogPosition) override {}
   void SubmitRestart(LogPosition) override {}
+  void HideAfter(LogIndex after) override { SubmitTruncateSuffix(after); }
+  void DiscardHidden() override {}
   absl::Status RecordStateLost() override { return absl::OkStatus(); }
   LogPosition base() const override { return base_; }
   LogPosition last() const override { return {term_, LogIndex{100}}; }

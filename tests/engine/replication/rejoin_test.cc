@@ -170,6 +170,64 @@ TEST_F(RaftRejoin, NodeThatLostItsStateDoesNotVoteForAnOlderLog) {
   EXPECT_EQ(model_->election().min_log_for_vote, promised);
 }
 
+// The node gave up its log, which stayed on disk, and now has its state again.
+TEST_F(RaftRejoin, LogThatReturnsWithItsStateHasItsMembership) {
+  Create("raft");
+  Start start;
+  start.incarnation = Incarnation{2};
+  start.log.base = start.applied = {Term{3}, LogIndex{50}};
+  const LogEntry change = Change(40, 0);
+  const Slice members = change.payload;
+  start.config.assign(members.data(), members.size());
+  Give(start);
+  start.log.entries = {{Term{3}, LogIndex{51}, EntryKind::kNoop, {}}};
+  start.applied.index = LogIndex{51};
+  for (int boot = 0; boot < 2; ++boot) {
+    Create("raft");
+    Start lost;
+    lost.meta = meta_;
+    lost.log = start.log;
+    lost.log.state_lost = true;
+    Give(lost);
+    EXPECT_TRUE(model_->status().lost_data);
+  }
+  Create("raft");
+  start.meta = meta_;
+  Give(start);
+  EXPECT_EQ(model_->status().voters, (std::vector{NodeId{2}, NodeId{3}}));
+  EXPECT_FALSE(model_->status().lost_data);
+}
+
+TEST_F(Rejoin, BackupHasLostNothingIfItsWholeLogReturns) {
+  const auto has_lost_data = [this](std::uint64_t end, auto change) {
+    Create("primary_backup");
+    Start start;
+    start.meta = meta_;
+    start.log.base = start.applied = {Term{1}, LogIndex{4}};
+    for (std::uint64_t index = 5; index <= end; ++index) {
+      start.log.entries.push_back(
+          {Term{1}, LogIndex{index}, EntryKind::kNoop, {}});
+    }
+    change(start.log);
+    Give(start);
+    return model_->status().lost_data;
+  };
+  const auto intact = [](RecoveredLog&) {};
+  const auto rejected = [](RecoveredLog& log) { log.state_lost = true; };
+  const auto corrupt = [](RecoveredLog& log) { log.corrupt = {LogIndex{6}}; };
+  EXPECT_TRUE(has_lost_data(7, rejected));
+  EXPECT_TRUE(has_lost_data(6, intact));
+  EXPECT_FALSE(has_lost_data(7, intact));
+  // It got further entries in between, which it may have acknowledged.
+  EXPECT_TRUE(has_lost_data(7, corrupt));
+  EXPECT_TRUE(has_lost_data(8, corrupt));
+  EXPECT_TRUE(has_lost_data(7, intact));
+  EXPECT_FALSE(has_lost_data(8, intact));
+  EXPECT_TRUE(has_lost_data(8, rejected));
+  EXPECT_TRUE(has_lost_data(8, [](RecoveredLog& log) { log.end_lost = true; }));
+  EXPECT_TRUE(has_lost_data(8, intact));
+}
+
 // A restarted follower asks again which index a read must wait for. The late
 // answer to the question before the restart is too old.
 TEST_F(RaftRejoin, ReadIndexReplyFromBeforeARestartIsIgnored) {

@@ -23,7 +23,7 @@ CLASS_OF = {"crash": "crash", "power-loss": "power loss",
             "disk-full": "disk damage", "lost-write": "disk damage",
             "bad-sector": "disk damage", "ignored-sync": "disk damage",
             "old-disk": "disk damage", "foreign-disk": "crash",
-            "os-crash": "power loss",
+            "os-crash": "power loss", "unreadable-data": "crash",
             "config": "reconfiguration",
             "membership": "reconfiguration"}
 LIN, DUR = "linearizability", "acknowledged writes"

@@ -16,6 +16,7 @@ from test_util import wringer
 # Feature, and the planted bugs that it must expose within RUNS runs. A feature
 # gets at least 40 of 2,000 runs of the whole swarm.
 PROOFS = {
+    "rejected-data": ["replica_drops_rejected_data"],
     "purge": ["purge_removes_successor"],
     "shards": ["shard_forgets_freeze", "shard_moves_locked"],
     "sets": ["dots_revive_elements"],

@@ -338,6 +338,7 @@ absl::StatusOr<std::unique_ptr<SimNode>> Cluster::NewProcess(NodeId id) {
     if (!process->serving()) process->node_disk().NotifyDetectableLosses();
     OnCorruptRead(*process, path);
   });
+  node->node_disk().data_path = "/data";
   node->node_disk().looks_like_torn_tail = LooksLikeTornJournalTail;
   node->node_disk().rejects_foreign_disk = [id](const DurableImage& own,
                                                 const DurableImage& foreign) {

@@ -17,6 +17,7 @@ wringer_library(
     reconcile_faults.cc
     stage_long_faults.cc
     stage_races.cc
+    stage_rejected_data.cc
     swarm.cc
   HEADERS draws.h
   DEPS engine_base sim_design sim_nemesis sim_scenario

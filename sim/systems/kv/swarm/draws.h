@@ -177,6 +177,8 @@ void StageLongFault(std::uint64_t seed, Scenario* scenario);
 void StageLostSuccessor(std::uint64_t seed, Scenario* scenario);
 // All nodes but one are upgraded. The last follows much later, or never.
 void StageSlowUpgrade(std::uint64_t seed, Scenario* scenario);
+// All nodes take their data for corrupt for a while.
+void StageRejectedData(std::uint64_t seed, Scenario* scenario);
 
 // Sets the length of the run, and slows down clients and scrub, so that the run
 // costs about as much as before.

@@ -212,9 +212,21 @@ void UseLongestLease(std::uint64_t seed, Scenario* s) {
   raft.witness = false;
 }
 
+// Checkpoints soon replace the beginning of the log.
+void UseShortLog(std::uint64_t seed, Scenario* s) {
+  Draw draw = OptionsDraw(seed);
+  SyncWal(s);
+  Kv(*s).storage.memory.checkpoint_every = 4 * kKiB;
+  Kv(*s).replication.keep_log = 0;
+  Kv(*s).replication.raft.snapshot_every = draw.CountBetween(10, 100);
+  Kv(*s).replication.raft.keep_entries = draw.CountBetween(0, 50);
+  s->workload.mix.put = 80;
+}
+
 // clang-format off
 constexpr Feature kFeatures[] = {
-    {"mixed",                  35, AnyModel,      KeepDrawnOptions},
+    {"mixed",                  33, AnyModel,      KeepDrawnOptions},
+    {"rejected-data",           2, AnyModel,      UseShortLog,       StageRejectedData},
     {"purge",                   3, HasLog,        UsePurge},
     {"server-defaults",         2, RunsInServer,  UseServerSettings},
     {"shards",                  2, HasGroups,     UseShards,         StageShardMoves},
