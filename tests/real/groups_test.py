@@ -146,7 +146,7 @@ class GroupsTest(unittest.TestCase):
         self.assertIn("complete", self.node.cli("QUERY", "create index i on * field f"))
         # A node keeps four times this much free.
         half = shutil.disk_usage(self.folder).free >> 21
-        self.restart_with(r"checkpoint_every = .*", f'checkpoint_every = "{half}MiB"')
+        self.restart_with(r"#checkpoint_every = .*", f'checkpoint_every = "{half}MiB"')
         self.assertIn("MISCONF", self.node.cli("SET", "b", "1"))
         wait_for("the log line", lambda: "disk.full" in self.node.said())
         with urllib.request.urlopen(f"http://127.0.0.1:{self.node.metrics}/metrics",
@@ -201,7 +201,7 @@ class GroupsTest(unittest.TestCase):
 
     def test_cross_group_transactions_and_backup_work_with_wal_sync_off(self):
         """Raft then offers only the write level `os`."""
-        self.restart_with('(?m)^sync = "group"', 'sync = "none"')
+        self.restart_with('(?m)^#sync = "group"', 'sync = "none"')
         clients = [self.connect() for _ in range(16)]
         for i, client in enumerate(clients):
             client.socket.sendall(200 * f"MSET a{i} 1 z{i} 1\r\n".encode())

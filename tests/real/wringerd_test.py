@@ -148,8 +148,8 @@ class WringerdTest(unittest.TestCase):
         file = pathlib.Path(self.folder, "node.toml")
         text = file.read_text(encoding="utf-8")
         file.write_text(
-            text.replace('password = ""', 'password = "secret"')
-            .replace('gather = true', 'gather = false'), encoding="utf-8")
+            text.replace('#password = ""', 'password = "secret"')
+            .replace('#gather = true', 'gather = false'), encoding="utf-8")
         self.node.process.send_signal(signal.SIGHUP)
         wait_for("the reload", lambda: "node.reload" in self.node.said())
         self.assertIn("restart required to apply wal.gather", self.node.said())
@@ -362,7 +362,7 @@ class WringerdTest(unittest.TestCase):
         self.node.end(signal.SIGTERM)
         file = pathlib.Path(self.folder, "node.toml")
         good = file.read_text(encoding="utf-8")
-        file.write_text(re.sub('\nclients = .*',
+        file.write_text(re.sub('\n#clients = .*',
                                '\nclients = "127.0.0.1:70000"', good),
                         encoding="utf-8")
         code, text = self.refuse("run", "--data", self.folder)

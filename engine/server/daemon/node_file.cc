@@ -1,6 +1,7 @@
 #include "engine/server/daemon/node_file.h"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 #include <utility>
 
@@ -119,16 +120,34 @@ bool IsUnusedOption(const NodeFile& file, Slice table, Slice part) {
   return part == "detector" ? file.model() != "quorum" : part != file.model();
 }
 
+// The data depends on these (stored_settings.h). They are always written, so
+// that a version with other defaults does not change them.
+constexpr std::array<Slice, 7> kAlwaysWrittenSettings = {
+    "split_at",
+    "storage.engine",
+    "replication.model",
+    "replication.raft.witness",
+    "replication.quorum.n",
+    "replication.quorum.w",
+    "replication.quorum.versions"};
+
+// `object` is a part of `file`, and `defaults` the same part of NodeFile().
 void AppendCommentedTable(const NodeFile& file, const Table& table,
-                          const void* object, const std::string& path,
-                          std::string* out) {
+                          const void* object, const void* defaults,
+                          const std::string& path, std::string* out) {
+  const auto path_of = [&path](const Field& field) {
+    return absl::StrCat(path, path.empty() ? "" : ".", field.key);
+  };
   if (!path.empty()) absl::StrAppend(out, "\n[", path, "]\n");
   for (const Field& field : table.fields) {
     if (field.form != Field::Form::kValue) continue;
-    if (const auto text = field.write(object)) {
-      absl::StrAppend(out, "\n# ", field.description, "\n", field.key, " = ",
-                      *text, "\n");
-    }
+    const auto text = field.write(object);
+    if (!text) continue;
+    const bool omitted =
+        text == field.write(defaults) &&
+        std::ranges::count(kAlwaysWrittenSettings, path_of(field)) == 0;
+    absl::StrAppend(out, "\n# ", field.description, omitted ? "\n#" : "\n",
+                    field.key, " = ", *text, "\n");
   }
   for (const Field& field : table.fields) {
     if (field.form != Field::Form::kTable ||
@@ -136,9 +155,7 @@ void AppendCommentedTable(const NodeFile& file, const Table& table,
       continue;
     }
     AppendCommentedTable(file, field.table(), field.find(object),
-                         path.empty() ? std::string(field.key)
-                                      : absl::StrCat(path, ".", field.key),
-                         out);
+                         field.find(defaults), path_of(field), out);
   }
 }
 
@@ -265,8 +282,10 @@ std::string NodeFile::model() const {
 std::string NodeFileText(const NodeFile& file) {
   std::string text =
       "# Settings of this node, read at startup. SIGHUP reloads log, members,\n"
-      "# announce, password and users.\n";
-  AppendCommentedTable(file, NodeTable(), &file, "", &text);
+      "# announce, password and users. A key after a `#` has its default\n"
+      "# value; remove the `#` to change it.\n";
+  const NodeFile defaults;
+  AppendCommentedTable(file, NodeTable(), &file, &defaults, "", &text);
   return text;
 }
 

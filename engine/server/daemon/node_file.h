@@ -68,7 +68,9 @@ struct NodeFile {
 };
 
 // Returns node.toml for a new node: every setting with an explanation. Omits
-// the settings of engines and models that are not selected.
+// the settings of engines and models that are not selected. A setting that has
+// its default is a comment, so that an older wringerd, which may not know it,
+// accepts the file. Exception: those that decide how the data is read.
 std::string NodeFileText(const NodeFile& file);
 // Parses `text` into `*file`. Returns kInvalidArgument if there are mistakes;
 // the message lists each with its place in the file `name` and a remedy.

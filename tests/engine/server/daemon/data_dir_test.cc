@@ -7,6 +7,7 @@
 #include <fstream>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
 #include "engine/server/daemon/data_writer.h"
 #include "engine/server/daemon/metrics_text.h"
 #include "engine/server/daemon/replica_options.h"
@@ -304,6 +305,26 @@ TEST(NodeFile, ParsesTheSameTomlTablesAsScenarioFiles) {
   EXPECT_EQ(DifferingSettings(file, NodeFile()),
             (std::vector<std::string>{"storage.engine", "storage.btree.cache",
                                       "replication.raft.heartbeat"}));
+}
+
+// After a downgrade, an older version reads the file, and rejects what it does
+// not know. Version 0.3.0 knows these lines; do not add newer ones.
+TEST(NodeFile, GeneratedFileHasOnlyChangedKeysAndThoseThatTheDataNeeds) {
+  const auto lines_of = [](const NodeFile& file) {
+    std::string lines;
+    const std::string text = NodeFileText(file);
+    for (const Slice line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
+      if (line.front() != '#') lines += std::string(line) + " ";
+    }
+    return lines;
+  };
+  NodeFile file;
+  EXPECT_EQ(lines_of(file),
+            "split_at = \"\" [listen] [tls] [storage] engine = \"lsm\" "
+            "[storage.memory] [storage.lsm] [wal] [replication] "
+            "model = \"raft\" [replication.raft] witness = false [overload] ");
+  file.command_timeout = 9 * kSecond;
+  EXPECT_TRUE(absl::StrContains(lines_of(file), "command_timeout = \"9s\""));
 }
 
 TEST(NodeFile, ErrorsIncludeTheReasonAndLineNumber) {
