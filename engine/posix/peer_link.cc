@@ -13,13 +13,15 @@ namespace {
 
 constexpr std::uint32_t kMagic = 0x31505257;  // "WRP1", little-endian
 constexpr std::size_t kHeaderBytes = 3 * sizeof(std::uint32_t);
+// The upper half of the first nonce. Version 0.4.0 binds its proof to the TLS
+// channel only if it finds this.
+constexpr std::uint64_t kBindingMarker = 0x444e4942;  // "BIND"
 
 Handshake NewHandshake(const NetworkOptions& options, NodeId other) {
-  return {
-      .cluster = options.cluster,
-      .self = options.self,
-      .peer = other,
-      .nonce = {Handshake::kBindingMarker << 32 | Entropy() >> 32, Entropy()}};
+  return {.cluster = options.cluster,
+          .self = options.self,
+          .peer = other,
+          .nonce = {kBindingMarker << 32 | Entropy() >> 32, Entropy()}};
 }
 
 }  // namespace
@@ -50,8 +52,7 @@ std::string HandshakeMac(Slice secret, Side side, const Handshake& connected,
   std::string text(1, char(side));
   EncodeHandshake(connected, &text);
   EncodeHandshake(accepted, &text);
-  if (connected.supports_binding() && accepted.supports_binding())
-    absl::StrAppend(&text, binding);
+  absl::StrAppend(&text, binding);
   return HmacSha256(secret, text);
 }
 

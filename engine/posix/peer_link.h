@@ -24,20 +24,14 @@ struct Handshake {
   NodeId peer;
   // New for each connection, so that an old proof cannot be used again.
   std::array<std::uint64_t, 2> nonce{};
-
-  // A node that supports channel binding writes kBindingMarker into the upper
-  // half of random[0], where older nodes accept any number. An attacker cannot
-  // remove it, because the proofs cover it (compare RFC 8446, section 4.1.3).
-  static constexpr std::uint64_t kBindingMarker = 0x444e4942;  // "BIND"
-  bool supports_binding() const { return nonce[0] >> 32 == kBindingMarker; }
 };
 void EncodeHandshake(const Handshake& opening, std::string* out);
 // Returns nullopt if the bytes do not begin with a valid handshake.
 std::optional<Handshake> DecodeHandshake(Slice bytes);
 
 enum class Side : char { kConnected = 'C', kAccepted = 'A' };
-// Returns the HMAC that `side` sends to prove that it knows the secret. If
-// both nodes support it, the HMAC covers `binding` (Socket::ChannelBinding). So
+// Returns the HMAC that `side` sends to prove that it knows the secret. The
+// HMAC covers `binding` (Socket::ChannelBinding). So
 // an attacker between two nodes cannot forward it from one TLS connection to
 // another.
 std::string HandshakeMac(Slice secret, Side side, const Handshake& connected,

@@ -333,17 +333,10 @@ TEST(Handshake, ProofIsValidForOnlyOneConnectionAndDirection) {
   EXPECT_EQ(proof, HandshakeMac("s", Side::kConnected, a, b, ""));
 }
 
-TEST(Handshake, ProofCoversTheTlsChannelBindingIfBothNodesSupportIt) {
-  const Handshake older{.self = kN1, .peer = kN2, .nonce = {1, 2}};
-  Handshake newer = older;
-  newer.nonce[0] |= Handshake::kBindingMarker << 32;
-  const auto supports_binding = [](const Handshake& a, const Handshake& b) {
-    return HandshakeMac("s", Side::kConnected, a, b, "tls") !=
-           HandshakeMac("s", Side::kConnected, a, b, "");
-  };
-  EXPECT_TRUE(supports_binding(newer, newer));
-  EXPECT_FALSE(supports_binding(newer, older));
-  EXPECT_FALSE(supports_binding(older, newer));
+TEST(Handshake, ProofCoversTheTlsChannelBindingWhateverThePeerSends) {
+  const Handshake any{.self = kN1, .peer = kN2, .nonce = {1, 2}};
+  EXPECT_NE(HandshakeMac("s", Side::kConnected, any, any, "tls"),
+            HandshakeMac("s", Side::kConnected, any, any, "other"));
 }
 
 TEST(HandshakeProof, IsHmacSha256) {  // RFC 4231, test case 2
