@@ -18,8 +18,7 @@ constexpr Nanos kRejectedAfter = 5 * kSecond;     // see Monitor::Host
 constexpr Nanos kUsersSyncTimeout = 2 * kSecond;  // see KnowsUsers
 constexpr Nanos kWarnInterval = 60 * kSecond;
 
-// Reports use the last client id of each node. Older versions of the program
-// have no receiver with this id, and drop them.
+// Reports use the last client id of each node.
 NodeId MonitorEndpointOf(NodeId node) {
   return posix::FirstClientOf(node) + (posix::kClientsPerNode - 1);
 }
@@ -157,8 +156,6 @@ Problem Monitor::ProblemOf(NodeId member,
                            const replica::Replica& replica) const {
   if (member == self_) return host_->OwnProblem();
   if (!world_->network().connected(member)) return Problem::kSilent;
-  // An older version of the program is connected, but never reports.
-  if (!reports_.contains(member)) return Problem::kNone;
   const Report* const report = ReportOf(member);
   if (report == nullptr) return Problem::kSilent;
   if (report->problem != Problem::kNone) return report->problem;
