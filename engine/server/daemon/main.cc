@@ -440,10 +440,6 @@ int ExportNode(const CommandLine& line) {
         exported.status().message());
   }
   const bool for_person = ::isatty(STDOUT_FILENO) != 0;
-  // Older versions of `deploy rescue` compare nodes by `term` and `entry`,
-  // summed over all groups.
-  std::uint64_t term = 0;
-  std::uint64_t entry = 0;
   int result = 0;
   for (const auto& [id, group] : exported->groups) {
     if (group.may_lack_entries) {
@@ -453,13 +449,10 @@ int ExportNode(const CommandLine& line) {
                                        "file has data only up to entry ",
                                        group.applied.index.value()));
     }
-    term += group.applied.term.value();
-    entry += group.applied.index.value();
   }
-  const std::string summary =
-      absl::StrCat("keys = ", exported->keys, "\nterm = ", term,
-                   "\nentry = ", entry, "\n", IndexLines(exported->indexes),
-                   for_person ? "" : GroupLines(exported->groups));
+  const std::string summary = absl::StrCat(
+      "keys = ", exported->keys, "\n", IndexLines(exported->indexes),
+      for_person ? "" : GroupLines(exported->groups));
   std::fputs(summary.c_str(), stdout);
   if (!for_person) return result;
   std::fprintf(stderr, "To import them: redis-cli -p PORT --pipe < %s\n",

@@ -193,10 +193,8 @@ absl::Status FetchBackup(const DeployedNode& node, const std::string& to) {
   const std::string from = node.folder + "/backup";
   std::error_code error;
   if (!node.host.empty()) {
-    // A node of an older version writes no such file. `Finalize` checks it.
-    Fetch(node.host, from + "/keys", to + "/keys").IgnoreError();
     // Fetch backup.toml last, because it marks the directory as complete.
-    for (const Slice file : {"/data.resp", "/backup.toml"}) {
+    for (const Slice file : {"/keys", "/data.resp", "/backup.toml"}) {
       WR_RETURN_IF_ERROR(
           Fetch(node.host, absl::StrCat(from, file), absl::StrCat(to, file)));
     }

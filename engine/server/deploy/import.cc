@@ -211,8 +211,6 @@ absl::Status SaveUsers(const Deployment& deployment,
   std::uint64_t highest = 0;
   for (const DeployedNode& node : nodes) {
     const absl::StatusOr<std::string> text = deployment.RunOn(node, "users");
-    // Older versions have no list of users, and do not know the task.
-    if (absl::StrContains(text.status().message(), "no such task")) continue;
     WR_RETURN_IF_ERROR(text.status());
     // The first line is "version N": see
     // engine/server/daemon/users/user_list.h.

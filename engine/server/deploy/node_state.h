@@ -73,11 +73,10 @@ struct NodeState {
   // "demoted" (lost its disk, does not vote yet) or "next_voter" (votes after
   // the current membership change). Empty if `node` is not a member.
   std::string RoleOf(Slice node, Slice group = "2") const;
-  // True if clients can use the node. Older versions have no `serving` metric;
-  // for them, a known leader is enough.
+  // True if clients can use the node.
   bool is_serving() const {
     const auto serving = metrics.find("serving{group=\"2\"}");
-    return serving == metrics.end() ? leader() != 0 : serving->second == 1;
+    return serving != metrics.end() && serving->second == 1;
   }
   // True while the node copies lost data from the others and does not vote.
   bool is_recovering() const { return Metric("recovering{group=\"2\"}") == 1; }

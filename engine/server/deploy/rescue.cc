@@ -68,12 +68,7 @@ absl::StatusOr<LatestGroups> ExportAll(const Request& request,
         deployment.RunOn(node, "export");
     const auto groups =
         summary.ok() ? daemon::ReadGroupLines(*summary) : std::nullopt;
-    if (groups && groups->empty()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          node.name,
-          " runs an older wringerd: install this version there, and retry"));
-    }
-    if (!groups) {
+    if (!groups || groups->empty()) {
       return absl::UnavailableError(
           absl::StrCat(node.name, ": ", summary.status().message(),
                        ". It may have the newest data, so repeat this command. "

@@ -376,13 +376,9 @@ Result ExportNode(const Task& task) {
   const std::string file = task.folder + "/saved.resp";
   std::error_code error;
   fs::remove(file, error);  // left by an interrupted command
-  posix::Subprocess program{.argv = {task.binary, "export", "--help"}};
-  // An older wringerd does not know --retire, so look for it in the help.
-  const bool asks =
-      absl::StrContains(posix::RunProgram(program).stdout_text, "--retire");
-  program.argv = {task.binary, "export", "--data", task.folder, "--to", file};
-  if (asks) program.argv.push_back("--retire");
-  const posix::ProcessResult ended = posix::RunProgram(program);
+  const posix::ProcessResult ended =
+      posix::RunProgram({.argv = {task.binary, "export", "--data", task.folder,
+                                  "--to", file, "--retire"}});
   // An incomplete export has a summary too, although its exit code is not 0.
   if (ended.stdout_text.starts_with("keys = ")) return ended.stdout_text;
   return absl::UnavailableError("its data cannot be read");  // see stderr

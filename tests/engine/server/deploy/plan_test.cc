@@ -145,7 +145,7 @@ TEST_F(DeployPlan, JoiningNodeIsNotCountedAsAVoter) {
   nodes = NodesOf(spec, settings, roster);
   states.emplace_back();
   for (const unsigned i : {0u, 2u})
-    states[i].metrics["leader{group=\"2\"}"] = 1;
+    states[i].metrics["serving{group=\"2\"}"] = 1;
   const auto spare = [](std::size_t n) { return (n - 1) / 2; };
   EXPECT_EQ(ComputeServiceStatus(nodes, states, spare).voters,
             3u);  // no leader is known
