@@ -11,7 +11,6 @@ wringer_library(
     names.cc
     parse_toml.cc
     passwords.cc
-    renamed_keys.cc
     schema.cc
     syntax_help.cc
     toml_text.cc

@@ -60,6 +60,7 @@ wringer_library(
     file/dump.cc
     file/format.cc
     file/json_schema.cc
+    file/migration.cc
     file/reference.cc
     file/scenario_file.cc
     file/settings.cc

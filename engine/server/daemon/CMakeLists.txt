@@ -1,7 +1,7 @@
 # Without the other parts of a daemon, for tools that write node.toml.
 wringer_library(
   engine_node_file
-  SOURCES node_file.cc
+  SOURCES node_file.cc node_file_migration.cc
   DEPS engine_base engine_gateway engine_design absl::status absl::statusor
   PRIVATE_DEPS absl::strings)
 

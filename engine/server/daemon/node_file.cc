@@ -10,11 +10,11 @@
 #include "absl/strings/strip.h"
 #include "engine/design/check_design.h"
 #include "engine/design/server_defaults.h"
+#include "engine/server/daemon/node_file_migration.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/codecs.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
-#include "engine/settings/renamed_keys.h"
 
 namespace wringer::daemon {
 namespace {
@@ -295,7 +295,7 @@ absl::Status ReadNodeFile(Slice text, Slice name, NodeFile* file) {
   if (auto error = settings::ParseToml(text, 0, &document)) {
     log.Error(error->span, std::move(error->message), std::move(error->help));
   } else {
-    settings::RenameKeys(&document, &log);
+    MigrateNodeFile(&document);
     settings::Bind(NodeTable(), document, file, &log);
   }
   const bool malformed = log.has_errors();

@@ -16,7 +16,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "engine/base/status_macros.h"
-#include "engine/settings/renamed_keys.h"
 #include "reports/compare/formats.h"
 #include "reports/compare/page.h"
 #include "reports/compare/recommendation.h"
@@ -140,19 +139,6 @@ std::string AbnormalEndText(const std::string& violation) {
   }
   if (violation == "engine/memory") return "the run needed too much memory";
   return "the process crashed";
-}
-
-// Replaces the old name of a metric at the start of `text`, with a warning.
-std::string ReplaceOldMetricName(Slice text) {
-  constexpr Slice kPrefix = "metric.";
-  const Slice name = text.substr(0, text.find_first_of("=!<> "));
-  const std::string current =
-      settings::CurrentPath(absl::StrCat(kPrefix, name)).substr(kPrefix.size());
-  if (current != name) {
-    PrintStderr(absl::StrCat("warning: `", name, "` has been renamed; write `",
-                             current, "`\n"));
-  }
-  return absl::StrCat(current, text.substr(name.size()));
 }
 
 class Compare {
@@ -346,8 +332,7 @@ class Compare {
     for (const std::string& text :
          options_.constraints.empty() ? spec.where : options_.constraints) {
       reports::Constraint need;
-      const std::string complaint =
-          reports::ParseConstraint(ReplaceOldMetricName(text), &need);
+      const std::string complaint = reports::ParseConstraint(text, &need);
       if (!complaint.empty()) return PrintError(complaint, KnownMeasures());
       comparison_.needs.push_back(std::move(need));
     }
@@ -361,8 +346,7 @@ class Compare {
       // The name of a row may have a comma: "write, p99".
       const char separator = reports::FindMeasure(list) ? '\n' : ',';
       for (const Slice id : absl::StrSplit(list, separator)) {
-        const std::optional<Measure> measure =
-            reports::FindMeasure(ReplaceOldMetricName(id));
+        const std::optional<Measure> measure = reports::FindMeasure(id);
         if (!measure) {
           return PrintError(absl::StrCat("unknown metric \"", id, "\""),
                             KnownMeasures());

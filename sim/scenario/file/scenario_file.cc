@@ -12,7 +12,7 @@
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
 #include "engine/settings/passwords.h"
-#include "engine/settings/renamed_keys.h"
+#include "sim/scenario/file/migration.h"
 #include "sim/scenario/file/settings.h"
 #include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
@@ -128,19 +128,6 @@ void ZeroOmittedMixWeights(const settings::Table& top, DocValue* document) {
   }
 }
 
-// Capsules of version 0.3 list the options of limits that they do not set, with
-// the defaults of that version.
-void DropUnusedLimits(ExpectSpec* expect) {
-  const auto drop = [](auto* limit, auto unused) {
-    unused.outside_faults = true;
-    if (*limit == unused) *limit = {};
-  };
-  drop(&expect->availability, AvailabilitySpec{.min = {}, .window = kSecond});
-  drop(&expect->latency, LatencySpec{});
-  drop(&expect->throughput, ThroughputSpec{});
-  drop(&expect->lag, LagSpec{});
-}
-
 // Reports and removes the keys that only other systems have, such as `guests`
 // in a scenario that omits `system`. `prefix` is the path of `table` and a dot.
 void RemoveKeysOfOtherSystems(const SystemSchema& system,
@@ -247,7 +234,7 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
         DiagnosticsToShow(log, /*malformed=*/true, text, file, options);
     return result;
   }
-  settings::RenameKeys(&document, &log);
+  MigrateScenario(&document, &log);
   RemoveKeysOfOtherSystems(*system, "", &document, &log);
   ZeroOmittedMixWeights(system->table(), &document);
   AssignDefaultFaultIds(&document);
@@ -265,7 +252,6 @@ ParseResult ParseScenario(Slice text, Slice file, const ParseOptions& options) {
     scenario.system = std::string(system->name());
   }
   system->SetDefaults(document, &scenario);
-  if (scenario.capsule) DropUnusedLimits(&scenario.expect);
   if (IsWritten(document, "network.regions")) {
     const Slice name = Locate(document, "network.regions").text;
     if (const Topology* regions = FindTopology(name)) {

@@ -8,7 +8,6 @@
 #include "absl/strings/str_split.h"
 #include "engine/settings/binder.h"
 #include "engine/settings/parse_toml.h"
-#include "engine/settings/renamed_keys.h"
 #include "sim/scenario/schema/schema.h"
 
 namespace wringer::sim {
@@ -154,8 +153,7 @@ void ApplySetting(const Table& top, Slice setting, std::uint32_t source,
   }
   const Slice text = setting.substr(equals + 1);
   const Span key_span{source, 1, 1, Length(setting.substr(0, equals))};
-  const std::string key =
-      settings::RenamePath(setting.substr(0, equals), key_span, log);
+  const std::string key(setting.substr(0, equals));
   const std::vector<Slice> path = absl::StrSplit(key, '.');
   const TargetField goal = FindTargetField(top, path);
   if (goal.field == nullptr) {

@@ -80,8 +80,8 @@ expect.write_outage = "100ms"
         self.assertIn('step "late" did not happen in any run', said)
 
     def test_deprecated_key_names_load_with_a_warning(self):
-        path = self.write("old.toml", 'name = "x"\nworkload.through = "resp"\n')
-        done = wringer("scenario", "dump", path, "--set", "cpu.kib=3us")
+        path = self.write("old.toml", 'name = "x"\nworkload.through = "resp"\ncpu.kib = "3us"\n')
+        done = wringer("scenario", "dump", path)
         for text in 'protocol = "resp"', 'per_kib = "3us"':
             self.assertIn(text, done.stdout)
         for text in "write `protocol`", "write `per_kib`":
