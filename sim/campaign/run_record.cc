@@ -16,6 +16,8 @@ using reports::Json;
 using reports::JsonWriter;
 
 constexpr char kRecordFormat[] = "wringer-record-2";
+// Written by 0.3. It has the names of violations instead of signatures.
+constexpr char kFirstRecordFormat[] = "wringer-record-1";
 // The "verdict" of a record whose run shows its expected violation.
 constexpr char kExpectedViolation[] = "expected-violation";
 constexpr char kCrcField[] = ",\"crc\":\"";
@@ -126,6 +128,20 @@ void ReadFunctions(const Json* environment, RunRecord* record) {
         one.reached.push_back(std::uint32_t(number));
     }
     record->new_functions.push_back(std::move(one));
+  }
+}
+
+void ReadSignatures(const Json& object, RunRecord* record) {
+  const auto read = [](const Json& value) {
+    if (value.type != Json::Type::kString) return ReadSignature(value);
+    // The first format has "RULE" or "RULE: MESSAGE".
+    return Signature{.rule = value.text.substr(0, value.text.find(": "))};
+  };
+  const Json* signature = object.Find("signature");
+  if (signature == nullptr) signature = object.Find("violation");
+  if (signature != nullptr) record->signature = read(*signature);
+  if (const Json* also = object.Find("also")) {
+    for (const Json& other : also->items) record->also.push_back(read(other));
   }
 }
 
@@ -289,7 +305,8 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   const absl::StatusOr<Json> json = reports::ParseJson(line);
   if (!json.ok()) return json.status();
   Reader in(&*json);
-  if (in.Text("format") != kRecordFormat) {
+  const bool is_first_format = in.Text("format") == kFirstRecordFormat;
+  if (!is_first_format && in.Text("format") != kRecordFormat) {
     return absl::InvalidArgumentError("a record has an unsupported format");
   }
   RunRecord r;
@@ -301,12 +318,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
                      FindVerdict(in.Text("verdict"), &r.verdict);
   r.build = in.Text("build");
   if (json->Find("expected") != nullptr) r.expected = in.Text("expected");
-  if (const Json* signature = json->Find("signature"))
-    r.signature = ReadSignature(*signature);
-  if (const Json* also = json->Find("also")) {
-    for (const Json& other : also->items)
-      r.also.push_back(ReadSignature(other));
-  }
+  ReadSignatures(*json, &r);
   r.known = ReadTexts(json->Find("known"));
   r.steps = ReadTexts(json->Find("steps"));
   if (json->Find("severity") != nullptr) r.severity = in.Count("severity");
@@ -339,7 +351,7 @@ absl::StatusOr<RunRecord> DecodeRecord(Slice line) {
   Reader host(json->Find("environment"));
   r.real_ns = host.Number("real_ns");
   r.cpu_ns = host.Number("cpu_ns");
-  r.probe_cpu_ns = host.Number("probe_cpu_ns");
+  if (!is_first_format) r.probe_cpu_ns = host.Number("probe_cpu_ns");
   r.worker = host.Number("worker");
   ReadFunctions(json->Find("environment"), &r);
   if (!known || !in.ok() || !host.ok()) {
