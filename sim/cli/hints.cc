@@ -13,22 +13,13 @@ namespace {
 
 // What other tools call our commands.
 constexpr std::pair<Slice, Slice> kCommandSynonyms[] = {
-    {"new", "init"},
-    {"create", "init"},
-    {"test", "fuzz"},
-    {"simulate", "run"},
-    {"minimize", "shrink"},
-    {"reduce", "shrink"},
-    {"reproduce", "replay"},
-    {"debug", "replay --gdb"},
-    {"list", "scenario list"},
-    {"validate", "scenario check"},
-    {"fmt", "scenario fmt"},
-    {"bugs", "mutants"},
+    {"new", "init"},           {"create", "init"},
+    {"test", "fuzz"},          {"simulate", "run"},
+    {"minimize", "shrink"},    {"reduce", "shrink"},
+    {"reproduce", "replay"},   {"debug", "replay --gdb"},
+    {"list", "scenario list"}, {"validate", "scenario check"},
+    {"fmt", "scenario fmt"},   {"bugs", "mutants"},
     {"version", "--version"},
-    {"explain", "replay"},
-    {"verify", "replay --twice"},
-    {"corpus", "keep"},
 };
 
 struct OptionSynonym {
@@ -41,14 +32,7 @@ constexpr OptionSynonym kOptionSynonyms[] = {
     {"run", "--seeds",
      "`run` takes one --seed; `sweep` runs many, with --seeds"},
     {"sweep", "--seed", "`sweep` takes --seeds A..B; `run` takes one --seed"},
-    {"compare", "--baseline", "the first value of each --axis is the baseline"},
-    {"", "--baseline", "commit known failures with `keep FAILURE --known`"},
-    {"", "--corpus", "commit failures with `keep FAILURE`"},
-    {"", "--cause-runs", "use --reruns N"},
-    {"", "--swarm", "`fuzz` generates faults; `fuzz --seed N` repeats one run"},
-    {"", "--seeds-from", "use --seeds commit"},
     {"", "--model", "use --set replication.model=NAME"},
-    {"", "--replication", "use --set replication.model=NAME"},
     {"", "--nodes", "use --set cluster.nodes=N"},
     {"", "--duration", "use --set run.length=30s"},
     {"", "--verbose", "use -v"},

@@ -225,8 +225,7 @@ absl::StatusOr<DiskProfile> FindDiskProfile(Slice name) {
     if (p.name == name) return std::move(p);
   }
   return absl::NotFoundError(
-      absl::StrCat("unknown disk profile \"", name, "\"",
-                   name == "cow-like" ? "; it was renamed to \"btrfs\"" : ""));
+      absl::StrCat("unknown disk profile \"", name, "\""));
 }
 
 std::vector<std::string> DiskProfileNames() {

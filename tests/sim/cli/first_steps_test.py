@@ -86,7 +86,6 @@ class FirstSteps(InScratch):
     def test_common_wrong_commands_and_options_get_a_helpful_hint(self):
         for words, hint in ((["run", self.tiny, "--seeds", "1..9"], "`sweep` runs many"),
                             (["fuzz", "--model", "raft"], "--set replication.model"),
-                            (["sweep", self.tiny, "--swarm"], "`fuzz`"),
                             (["sweep", self.tiny, "--perfetto"], "an option of run, replay"),
                             (["minimize", self.tiny], '"shrink"')):
             self.assertIn(hint, self.call(2, *words))
