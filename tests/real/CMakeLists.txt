@@ -30,6 +30,13 @@ wringer_add_test(NAME real.tls
 wringer_add_test(NAME real.upgrade
                  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/upgrade_test.py -v
                          $<TARGET_FILE:wringerd>)
+set(stored python3 ${CMAKE_CURRENT_SOURCE_DIR}/stored_test.py -v)
+set(programs $<TARGET_FILE:wringer> $<TARGET_FILE:wringerd>)
+wringer_add_test(NAME real.stored COMMAND ${stored} Database Simulator ${programs})
+wringer_add_test(NAME real.stored_bundles COMMAND with_guests ${stored} Bundles ${programs})
+set_tests_properties(
+  real.stored real.stored_bundles
+  PROPERTIES LABELS real SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 # `scripts/checks/kill-test --events 1000` takes longer.
 wringer_add_test(NAME real.kill
                  COMMAND ${CMAKE_SOURCE_DIR}/scripts/checks/kill-test $<TARGET_FILE:wringer>
