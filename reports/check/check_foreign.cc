@@ -584,6 +584,23 @@ void NoteUncheckedOps(const ForeignHistory& history, CheckResult* result) {
       absl::StrCat("operations not checked: ", absl::StrJoin(parts, ", ")));
 }
 
+// True if writes were acknowledged, but no operation could have shown the loss
+// of one, because none read the key afterwards.
+bool NoWriteWasReadBack(const ForeignHistory& history) {
+  bool acknowledged = false;
+  for (const std::vector<OpIndex>& part : PartitionByKey(history)) {
+    std::uint64_t first_return = ForeignOp::kNever;
+    for (const OpIndex i : part) {
+      const ForeignOp& op = history.ops[i];
+      if (ObservesState(op) && op.call_seq > first_return) return false;
+      if (MayChangeState(op))
+        first_return = std::min(first_return, op.return_seq);
+    }
+    acknowledged |= first_return != ForeignOp::kNever;
+  }
+  return acknowledged;
+}
+
 // Returns the values, other than the assumed one, that the registers of `part`
 // may have started with: those that were read before any write had completed.
 std::vector<ValueId> PossibleInitialValues(const ForeignHistory& history,
@@ -729,6 +746,10 @@ CheckResult CheckImportedHistory(const ForeignHistory& history,
     MakeInconclusive(&result);
   if (history.initial_assumed && !result.findings.empty()) {
     InitialValueRecheck(history, budget).Revise(&result);
+  }
+  if (result.holds() && history.model != ForeignModel::kMutex &&
+      NoWriteWasReadBack(history)) {
+    SetUntested("no key was read after an acknowledged write", &result);
   }
   absl::c_copy(history.notes, std::back_inserter(result.notes));
   NoteUncheckedOps(history, &result);

@@ -120,7 +120,7 @@ CheckStatus OverallStatus(const std::vector<CheckResult>& results) {
   for (const CheckResult& result : results) {
     if (!result.guaranteed) continue;
     if (result.status == CheckStatus::kViolated) return result.status;
-    held |= result.holds();
+    held |= result.holds() && !result.is_performance_limit;
     undecided |= result.status == CheckStatus::kInconclusive;
   }
   return held && !undecided ? CheckStatus::kHolds : CheckStatus::kInconclusive;

@@ -2,7 +2,6 @@
 // histories. These name operations by process and line, so their sentences are
 // translated into clients and times.
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -164,28 +163,6 @@ std::string JepsenHistory(const CallsOfType& calls) {
   return text;
 }
 
-bool WritesAreNeverRead(const CallsOfType& calls) {
-  constexpr std::size_t kMinWrites = 10;
-  std::size_t writes = 0;
-  for (const Exchange& call : calls) {
-    if (!call.ok()) continue;
-    const Json response = ResponseOf(call);
-    std::set<std::string> own_keys;
-    for (const Json& step : Member(response, "txn").items) {
-      const std::string key = CanonicalText(step.items[1]);
-      const Json& value = step.items[2];
-      if (step.items[0].text != "r") {
-        own_keys.insert(key);
-        ++writes;
-      } else if (!own_keys.contains(key) &&
-                 (IntegerOf(value) || !value.items.empty())) {
-        return false;
-      }
-    }
-  }
-  return writes >= kMinWrites;
-}
-
 }  // namespace
 
 CheckResult CheckRegisters(const CallsOfType& calls) {
@@ -212,11 +189,6 @@ CheckResult CheckTxns(const CallsOfType& calls, TxnLevel level) {
   auto result = CheckForeignTxns(*history, level);
   if (!result.ok()) return ImportFailedResult("transactions", result.status());
   result->name = TxnLevelName(level);
-  if (result->holds() && WritesAreNeverRead(calls)) {
-    result->status = CheckStatus::kInconclusive;
-    result->notes.insert(result->notes.begin(),
-                         "no transaction read another transaction's write");
-  }
   return FindingTranslator(calls).Translate(*std::move(result), nullptr);
 }
 

@@ -27,15 +27,21 @@ class LogChecker {
       if (result_.holds()) CheckCommitsKept(key, log);
     }
     std::uint64_t unseen = 0;
+    bool unverified = false;
     for (const auto& [key, log] : logs_) {
       for (const auto& [offset, entry] : log.entries) {
         ++(entry.polled ? result_.coverage : unseen);
+        unverified |= !entry.polled && log.ends.empty() &&
+                      entry.source->phase != Phase::kFinal;
       }
     }
     if (!result_.holds()) return std::move(result_);
     result_.summary = absl::StrCat(
         PluralizedCount(result_.coverage, "message"), " polled",
         unseen == 0 ? "" : absl::StrCat(", ", unseen, " never polled"));
+    if (unverified) {
+      NoteMissingFinalRead(calls_, "no final poll followed a send", &result_);
+    }
     if (result_.coverage == 0) SetUntested("no message was polled", &result_);
     return std::move(result_);
   }

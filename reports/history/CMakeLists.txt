@@ -3,12 +3,13 @@ wringer_library(
   SOURCES
     describe.cc
     edn_reader.cc
+    event_time.cc
     exchanges.cc
     foreign.cc
     history.cc
     import_jepsen_edn.cc
-    import_jepsen_log.cc
     interner.cc
+    jepsen_log.cc
     jepsen_writer.cc
     json_reader.cc
     json_values.cc

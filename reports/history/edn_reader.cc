@@ -95,6 +95,8 @@ class EdnStream::Parser {
     return ParseForm(out, 0);
   }
 
+  std::size_t position() const { return at_; }
+
   absl::Status status() const {
     if (problem_.empty()) return absl::OkStatus();
     return absl::InvalidArgumentError(
@@ -426,6 +428,12 @@ absl::StatusOr<std::vector<Edn>> ParseEdn(Slice text) {
   while (parser.NextForm(&form)) forms.push_back(std::move(form));
   if (!parser.status().ok()) return parser.status();
   return forms;
+}
+
+Slice FirstEdnForm(Slice text) {
+  EdnStream::Parser parser(text, EdnDialect::kEdn);
+  Edn form;
+  return text.substr(0, parser.NextForm(&form) ? parser.position() : 0);
 }
 
 std::string EdnText(const Edn& value) {

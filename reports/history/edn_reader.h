@@ -89,6 +89,9 @@ class EdnStream {
 // Returns all top-level forms, or InvalidArgument with the line number.
 absl::StatusOr<std::vector<Edn>> ParseEdn(Slice text);
 
+// Returns `text` up to the end of its first form. Empty if that is malformed.
+Slice FirstEdnForm(Slice text);
+
 // The canonical text of a value, e.g. "[0 3]", ":x", "\"a\"".
 std::string EdnText(const Edn& value);
 

@@ -182,6 +182,9 @@ std::string ExchangeFormatError(const Exchange& exchange) {
                         ExchangeKindName(exchange.kind), " of the data type ",
                         DataTypeName(exchange.type));
   }
+  if (const Json* to_end = request.Find("to_end");
+      to_end && !IsBoolean(*to_end))
+    return "\"to_end\" must be true or false";
   if (!exchange.ok()) return "";
   const Json response = ResponseOf(exchange);
   // A read of a missing register succeeds with an error.

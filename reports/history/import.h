@@ -11,9 +11,9 @@
 //                 of nil, see ImportOptions::nil_read_is_absent.
 //   jepsen-json   the same events as JSON objects, {"process": 0, "type":
 //                 "invoke", ...}, one after another or all in one array.
-//   jepsen-log    "INFO  jepsen.util - 3\t:invoke\t:cas\t[0 3]"; cas-register.
-//                 If the :fail line of a cas has [old new], the cas saw a value
-//                 other than old. Other failed operations are dropped.
+//   jepsen-log    the same events as text (jepsen_log.h). If the :fail line of
+//                 a cas has [old new] and no error, the cas saw a value other
+//                 than old. Other failed operations are dropped.
 //   porcupine-kv  {:process 0, :type :ok, :f :get, :key "k", :value "v"}; kv.
 //
 // Processes may have any name (in jepsen-log: a number). All are clients except
@@ -37,10 +37,10 @@ struct ImportOptions {
   // The initial value of every register (or string), in the syntax of the file.
   // If it is not given: nil, or "" for strings.
   std::optional<std::string> initial_value{};
-  // For jepsen-edn and -json. False: a read that returns nil may have seen any
-  // value, as in Knossos (Jepsen's checker). True: it saw that there was no
-  // value.
-  bool nil_read_is_absent = false;
+  // False: a read that returns nil may have seen any value, as in Knossos
+  // (Jepsen's checker). True: it saw that there was no value. The default is
+  // true only in jepsen-log.
+  std::optional<bool> nil_read_is_absent{};
   EventOrder order = EventOrder::kAuto;  // for jepsen-edn and -json
 };
 

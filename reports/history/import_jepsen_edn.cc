@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "reports/history/edn_reader.h"
 #include "reports/history/import.h"
+#include "reports/history/jepsen_log.h"
 #include "reports/history/op_pairing.h"
 #include "reports/history/utf8.h"
 
@@ -31,12 +32,14 @@ struct JepsenEvent {
       if (name == "f") f = member;
       if (name == "value" && !member->IsNil()) value = member;
       if (name == "key" && !member->IsNil()) key = member;
-      if (name == "found") {
-        found = member->type != Edn::Type::kBool || member->text != "false";
-      }
+      if (name == "found" && !member->IsNil()) found = member;
+      if (name == "error") has_error = true;
       if (name == "time") time = member;
     }
   }
+
+  // True if the read says that there was no value.
+  bool NotFound() const { return found != nullptr && found->text == "false"; }
 
   const std::uint32_t line;
   const Edn* process = nullptr;
@@ -45,7 +48,8 @@ struct JepsenEvent {
   const Edn* value = nullptr;  // null for nil, too
   const Edn* key = nullptr;
   const Edn* time = nullptr;
-  bool found = true;  // false: the read says that there was no value
+  const Edn* found = nullptr;
+  bool has_error = false;
 };
 
 // Where a file names the register (or the lock) of an operation.
@@ -95,8 +99,8 @@ bool IsResponseTo(const MicroOp& call, const MicroOp& answer) {
 
 class EdnImporter {
  public:
-  EdnImporter(const ImportOptions& options, KeyLocation key_place)
-      : options_(options), key_location_(key_place) {
+  EdnImporter(const ImportOptions& options, KeyLocation key_place, bool is_log)
+      : options_(options), key_location_(key_place), is_log_(is_log) {
     history_.model = options.model;
     const bool strings = options.model == ForeignModel::kKv;
     // The first value stands for "no value" (kNilValue). With strings it is
@@ -149,6 +153,9 @@ class EdnImporter {
     if (event.f == nullptr || !ParseKind(*event.f, &op.kind)) {
       return LineError(event.line, UnknownKindError(event.f));
     }
+    if (event.found != nullptr && event.found->type != Edn::Type::kBool) {
+      return LineError(event.line, ":found must be true or false");
+    }
     const bool asks = type == EventType::kInvoke;
     const bool answers = type == EventType::kOk && ResponseHasResult(op.kind);
     bool known = true;
@@ -193,7 +200,16 @@ class EdnImporter {
         pairing_.Add(type, Text(*event.process), event.f->text, event.time,
                      event.line, *op, &call);
     if (!added.ok() || call == nullptr) return added;
-    if (type == EventType::kFail) {
+    if (type == EventType::kOk && event.key != nullptr &&
+        key_location_ == KeyLocation::kMember &&
+        op->kind != ForeignKind::kTxn &&
+        Text(*event.key) != history_.keys.Text(call->key)) {
+      return LineError(event.line,
+                       "the response has a different :key than the call");
+    }
+    if (type == EventType::kFail && IsRefusedCas(event, op)) {
+      call->kind = ForeignKind::kRefusedCas;
+    } else if (type == EventType::kFail) {
       pairing_.Fail(call);
     } else if (type == EventType::kOk && !known) {
       pairing_.Drop(call, &history_.skipped_ops.nil_reads);
@@ -225,6 +241,14 @@ class EdnImporter {
           "value in the call, and the same value or nil in the response");
     }
     return added;
+  }
+
+  // In a log, a failed cas that repeats [old new] was refused. With an error
+  // text, it has compared nothing.
+  bool IsRefusedCas(const JepsenEvent& event, ForeignOp* op) {
+    bool known = true;
+    return is_log_ && op->kind == ForeignKind::kCas && !event.has_error &&
+           ParseArguments(event, /*asks=*/false, op, &known).empty();
   }
 
   // True if the answer to this kind of operation carries a result.
@@ -287,7 +311,7 @@ class EdnImporter {
           history_.keys.Intern(event.key == nullptr ? "" : Text(*event.key));
     }
     if (options_.model == ForeignModel::kMutex) return "";
-    return ParseRegisterOp(value, event.found, op, known);
+    return ParseRegisterOp(value, !event.NotFound(), op, known);
   }
 
   Slice ParseRegisterOp(const Edn* value, bool found, ForeignOp* op,
@@ -302,7 +326,7 @@ class EdnImporter {
     op->value =
         op->kind == ForeignKind::kRead && !found ? kNilValue : Value(value);
     *known = op->kind != ForeignKind::kRead || op->value != kNilValue ||
-             !found || options_.nil_read_is_absent;
+             !found || nil_is_absent_;
     return "";
   }
 
@@ -338,8 +362,7 @@ class EdnImporter {
       micro.key =
           history_.keys.Intern(absl::StrCat(group, Text(item.items[1])));
       micro.value = Value(&item.items[2]);
-      micro.value_known =
-          !asks && (micro.value != kNilValue || options_.nil_read_is_absent);
+      micro.value_known = !asks && (micro.value != kNilValue || nil_is_absent_);
       says_something = says_something || micro.is_write || micro.value_known;
       op->txn.push_back(micro);
     }
@@ -350,7 +373,10 @@ class EdnImporter {
   Slice ParseKvOp(const JepsenEvent& event, ForeignOp* op) {
     if (event.key == nullptr) return "missing :key";
     op->key = history_.keys.Intern(Text(*event.key));
-    if (event.value == nullptr) return "";
+    if (event.value == nullptr ||
+        (op->kind == ForeignKind::kRead && event.NotFound())) {
+      return "";
+    }
     if (event.value->type != Edn::Type::kString) {
       return ":value must be a string";
     }
@@ -373,19 +399,23 @@ class EdnImporter {
 
   const ImportOptions options_;
   const KeyLocation key_location_;
+  const bool is_log_;
+  const bool nil_is_absent_ = options_.nil_read_is_absent.value_or(is_log_);
   std::string text_buffer_;
   ForeignHistory history_;
   OpPairing pairing_{&history_};
 };
 
 absl::StatusOr<ForeignHistory> ImportEvents(Slice text, EdnDialect dialect,
-                                            ImportOptions options) {
+                                            ImportOptions options,
+                                            bool is_log = false) {
   if (options.initial_value && options.model != ForeignModel::kKv) {
     const auto initial = InitialValueText(*options.initial_value, dialect);
     if (!initial.ok()) return initial.status();
     options.initial_value = *initial;
   }
-  EdnImporter importer(options, FindKeyLocation(text, dialect, options.model));
+  EdnImporter importer(options, FindKeyLocation(text, dialect, options.model),
+                       is_log);
   const absl::Status read = ForEachEvent(
       text, dialect, [&](const Edn& map) { return importer.ImportEvent(map); });
   if (!read.ok()) return read;
@@ -421,6 +451,15 @@ absl::StatusOr<ForeignHistory> ImportJepsenJson(Slice text,
   return ImportEvents(text, EdnDialect::kJson, options);
 }
 
+absl::StatusOr<ForeignHistory> ImportJepsenLog(Slice text,
+                                               const ImportOptions& options) {
+  const absl::StatusOr<std::string> events = JepsenLogAsEdn(text);
+  if (!events.ok()) return events.status();
+  ImportOptions in_order = options;
+  in_order.order = EventOrder::kLines;  // one logger wrote all lines
+  return ImportEvents(*events, EdnDialect::kEdn, in_order, /*is_log=*/true);
+}
+
 // Porcupine's key-value histories: the EDN of Jepsen with a :key, strings as
 // values, and no failures. An absent key reads as "".
 absl::StatusOr<ForeignHistory> ImportPorcupineKv(
@@ -446,12 +485,7 @@ Slice GuessFormat(Slice text) {
   const Slice event = start.substr(0, start.find('\n'));
   if (absl::StartsWith(event, "{\"format\":\"wringer-history"))
     return "wringer";
-  // A log may begin with other messages than operations.
-  if (absl::StrContains(event, "jepsen.util - ") ||
-      (absl::StartsWith(event, "INFO") &&
-       absl::StrContains(event, "jepsen."))) {
-    return "jepsen-log";
-  }
+  if (IsJepsenLog(start)) return "jepsen-log";
   Slice opened = start;
   absl::ConsumePrefix(&opened, "[");
   opened = absl::StripLeadingAsciiWhitespace(opened);

@@ -4,6 +4,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -128,7 +129,7 @@ class Reader {
     std::size_t number = 0;
     for (const Slice line : absl::StrSplit(text, '\n')) {
       ++number;
-      if (line.empty()) continue;
+      if (absl::StripAsciiWhitespace(line).empty()) continue;
       const std::string problem = ReadLine(line);
       if (!problem.empty()) {
         return absl::InvalidArgumentError(
@@ -205,6 +206,8 @@ class Reader {
     const std::string hex_name = absl::StrCat(name, "_hex");
     const Json* hex = fields->Optional(hex_name);
     if (hex == nullptr) return std::string(fields->Text(name, true));
+    if (hex->type != Json::Type::kString)
+      fields->FailWrongType(hex_name, "a string");
     for (const char c : hex->text) {
       if (!absl::ascii_isxdigit(static_cast<unsigned char>(c))) {
         fields->FailWrongType(hex_name, "hex digits");
@@ -411,6 +414,8 @@ class Reader {
                     .to = fields->Printable("to", false),
                     .text = Bytes(fields, "text")};
     if (const Json* arrivals = fields->Optional("arrivals")) {
+      if (arrivals->type != Json::Type::kArray)
+        fields->FailWrongType("arrivals", "a list of nanoseconds");
       for (const Json& arrival : arrivals->items) {
         if (!arrival.GetInt(&message.arrivals_ns.emplace_back())) {
           fields->FailWrongType("arrivals", "a list of nanoseconds");
@@ -429,7 +434,7 @@ class Reader {
     const Outcome outcome = scan.outcome;
     const Json* level = fields->Required("level");
     if (level != nullptr &&
-        (level->items.size() != 2 ||
+        (level->type != Json::Type::kArray || level->items.size() != 2 ||
          !ParseReadLevel(level->items[0].text, &scan.read_requested) ||
          !ParseReadLevel(level->items[1].text, &scan.read_delivered))) {
       fields->FailWrongType("level", "[asked, given]");
@@ -598,7 +603,7 @@ class Reader {
         fields->FailWrongType("owners", "names");
       owners.nodes.push_back(history_.InternName(PrintableText(node.text)));
     }
-    if (owners.nodes.empty())
+    if (owners.nodes.empty() || nodes->type != Json::Type::kArray)
       fields->FailWrongType("owners", "a list of nodes");
     if (!fields->failed()) {
       history_.final_state().owners.push_back(std::move(owners));

@@ -1,12 +1,10 @@
 #include "reports/history/op_pairing.h"
 
 #include <algorithm>
-#include <cmath>
 #include <numeric>
 #include <tuple>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/utf8.h"
 
@@ -24,13 +22,25 @@ bool IsUnknownReadOnly(const ForeignOp& op) {
   return true;
 }
 
-std::optional<double> TimeOf(const Edn* time) {
-  if (time == nullptr) return std::nullopt;
-  auto number = static_cast<double>(time->integer);
-  const bool read =
-      time->type == Edn::Type::kInteger ||
-      (absl::SimpleAtod(time->text, &number) && !std::isnan(number));
-  return read ? std::optional(number) : std::nullopt;
+// Of two values for one field, the readers would ignore one.
+absl::Status CheckEventFields(const Edn& event) {
+  constexpr Slice kFields[] = {"process", "type", "f",    "value",
+                               "time",    "key",  "found"};
+  bool seen[std::size(kFields)] = {};
+  for (std::size_t i = 0; i < event.items.size(); i += 2) {
+    const Slice* const field = std::ranges::find(kFields, event.items[i].text);
+    if (field == std::end(kFields)) continue;
+    if (std::exchange(seen[field - kFields], true)) {
+      return LineError(event.line, absl::StrCat("duplicate field :", *field));
+    }
+  }
+  const Edn* const f = event.Find("f");
+  if (f == nullptr || f->IsName() || f->IsNil() ||
+      f->type == Edn::Type::kSymbol || IsNemesis(event.Find("process"))) {
+    return absl::OkStatus();
+  }
+  return LineError(event.line, absl::StrCat(":f ", PrintableText(EdnText(*f)),
+                                            " is not an operation name"));
 }
 
 // The times of :fail and :info do not order operations.
@@ -92,6 +102,8 @@ absl::Status ForEachEvent(Slice text, EdnDialect dialect,
     if (event.type != Edn::Type::kMap) {
       return LineError(event.line, "expected a map {:process ...}");
     }
+    if (absl::Status status = CheckEventFields(event); !status.ok())
+      return status;
     if (absl::Status status = handle(event); !status.ok()) return status;
   }
   return events.status();
@@ -129,18 +141,43 @@ absl::StatusOr<PairedEvent> EventPairing::Add(EventType type, Slice process,
     open = {.line = line, .op = op_count_++, .function_name = std::string(f)};
   if (!call) open.line = 0;
   ops_without_invoke_ += !call && first;
-  events_.push_back({type, id, line, TimeOf(time)});
-  if (events_.back().time && OrdersOperations(type)) {
-    CheckTimeOrder(call, *events_.back().time, line);
+  const absl::StatusOr<std::optional<EventTime>> read = TimeOf(time, line);
+  if (!read.ok()) return read.status();
+  const std::optional<EventTime>& now = *read;
+  events_.push_back({type, id, line, now});
+  if (now && OrdersOperations(type)) CheckTimeOrder(call, *now, line);
+  const bool is_ns = now && (time->type == Edn::Type::kInteger ||
+                             now->scale != EventTime::Scale::kNumber);
+  return PairedEvent{
+      type, line, id, events_.size(), open.op, first, is_ns ? now->whole : -1};
+}
+
+absl::StatusOr<std::optional<EventTime>> EventPairing::TimeOf(
+    const Edn* time, std::uint32_t line) {
+  if (time == nullptr || time->IsNil()) return std::optional<EventTime>();
+  const std::optional<EventTime> read = ReadEventTime(*time);
+  if (!read) {
+    return LineError(line,
+                     absl::StrCat("invalid :time ",
+                                  PrintableText(EdnText(*time).substr(0, 60)),
+                                  "; write a number, or a date such as "
+                                  "\"2026-05-01T10:00:05.25Z\""));
   }
-  return PairedEvent{type, line, id, events_.size(), open.op, first};
+  if (first_time_.line == 0) first_time_ = {line, *read};
+  if (read->scale == first_time_.time.scale) return read;
+  return LineError(
+      line,
+      absl::StrCat("this :time cannot be compared with that of line ",
+                   first_time_.line,
+                   "; write all as numbers, or all as dates with a zone"));
 }
 
 // Only the order of a call and a return matters, not that of two calls or of
 // two returns.
-void EventPairing::CheckTimeOrder(bool call, double now, std::uint32_t line) {
-  LatestTime& same = call ? latest_call_ : latest_return_;
-  const LatestTime& other = call ? latest_return_ : latest_call_;
+void EventPairing::CheckTimeOrder(bool call, EventTime now,
+                                  std::uint32_t line) {
+  TimedLine& same = call ? latest_call_ : latest_return_;
+  const TimedLine& other = call ? latest_return_ : latest_call_;
   if (same.line == 0 || now > same.time) same = {line, now};
   if (other.line == 0 || now >= other.time || !contradiction_.empty()) return;
   contradiction_ = absl::StrCat("line ", line,
@@ -171,12 +208,12 @@ absl::Status EventPairing::AddAll(
   });
 }
 
-absl::StatusOr<std::vector<double>> EventPairing::Times() const {
-  std::vector<double> times;
-  std::vector<std::optional<double>> last(
+absl::StatusOr<std::vector<EventTime>> EventPairing::Times() const {
+  std::vector<EventTime> times;
+  std::vector<std::optional<EventTime>> last(
       open_op_by_process_.size());  // by process
   for (const Event& event : events_) {
-    std::optional<double>& before = last[event.process];
+    std::optional<EventTime>& before = last[event.process];
     if (OrdersOperations(event.type)) {
       if (!event.time || event.time < before) {
         return LineError(
@@ -190,18 +227,18 @@ absl::StatusOr<std::vector<double>> EventPairing::Times() const {
       }
       before = event.time;
     }
-    times.push_back(before.value_or(0));
+    times.push_back(before.value_or(EventTime()));
   }
   return times;
 }
 
-std::vector<double> EventPairing::RelativeProgress() const {
+std::vector<EventTime> EventPairing::RelativeProgress() const {
   std::vector<double> all(open_op_by_process_.size());
   std::vector<double> done(open_op_by_process_.size());
   for (const Event& event : events_) ++all[event.process];
-  std::vector<double> shares;
+  std::vector<EventTime> shares;
   for (const Event& event : events_) {
-    shares.push_back(++done[event.process] / all[event.process]);
+    shares.push_back({.fraction = ++done[event.process] / all[event.process]});
   }
   return shares;
 }
@@ -226,7 +263,7 @@ bool EventPairing::ListedByProcess() const {
 
 // At equal times, calls come first, so that the operations overlap.
 std::vector<std::uint64_t> EventPairing::Positions(
-    const std::vector<double>& times) const {
+    const std::vector<EventTime>& times) const {
   std::vector<std::size_t> sorted(events_.size());
   std::iota(sorted.begin(), sorted.end(), 0);
   SortBy(sorted, [&](std::size_t i) {
@@ -244,7 +281,7 @@ absl::StatusOr<EventOrdering> EventPairing::Finish(EventOrder order) const {
   std::vector<std::string>& notes = ordering.notes;
   const bool choose = order == EventOrder::kAuto;
   if (order == EventOrder::kTime || (choose && !contradiction_.empty())) {
-    const absl::StatusOr<std::vector<double>> times = Times();
+    const absl::StatusOr<std::vector<EventTime>> times = Times();
     if (!times.ok()) return times.status();
     ordering.real_time_source = RealTimeSource::kTimes;
     ordering.positions = Positions(*times);
@@ -283,19 +320,17 @@ absl::Status OpPairing::Add(EventType type, Slice process, Slice f,
   *finished = nullptr;
   const auto event = events_.Add(type, process, f, time, line);
   if (!event.ok()) return event.status();
-  const bool timed = time != nullptr && time->type == Edn::Type::kInteger;
-  const std::int64_t ns = timed ? time->integer : -1;
   if (event->is_first_event) history_->ops.push_back(op);
   ForeignOp& call = history_->ops[event->op];
   call.outcome_unknown = type == EventType::kInvoke || type == EventType::kInfo;
   if (event->is_first_event) {
     call.process = event->process;
     call.call_seq = event->position;
-    call.call_ns = ns;
+    call.call_ns = event->ns;
     call.call_line = line;
     return absl::OkStatus();
   }
-  call.ret_ns = ns;
+  call.ret_ns = event->ns;
   call.ret_line = line;
   call.return_seq = call.outcome_unknown ? ForeignOp::kNever : event->position;
   *finished = &call;

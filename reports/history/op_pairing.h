@@ -16,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "reports/history/edn_reader.h"
+#include "reports/history/event_time.h"
 #include "reports/history/foreign.h"
 #include "reports/history/slice.h"
 #include "reports/history/sort_by.h"
@@ -42,7 +43,8 @@ bool IsSetup(const Edn& event);
 bool IsKeyedTransaction(const Edn* value);
 
 // Calls `handle` for each event of a file. Stops at the first error; an event
-// that is not a map is an error.
+// is an error if it is not a map, repeats a field, or has an :f that is no
+// name.
 absl::Status ForEachEvent(Slice text, EdnDialect dialect,
                           absl::FunctionRef<absl::Status(const Edn&)> handle);
 
@@ -54,6 +56,7 @@ struct PairedEvent {
   std::uint64_t position = 0;   // among the events of clients, from 1
   std::size_t op = 0;           // operations are numbered from 0
   bool is_first_event = false;  // the first event of its operation
+  std::int64_t ns = -1;         // its :time, if that is an integer or a date
 };
 
 // The order of a file's events in real time.
@@ -83,7 +86,8 @@ class EventPairing {
       : processes_(processes), requires_invoke_(needs_call) {}
 
   // Adds one event, in file order. If the event does not have them, `process`
-  // and `function_name` are empty, and `time` is null.
+  // and `function_name` are empty, and `time` is null. A time that cannot be
+  // read, or compared with the earlier ones, is an error.
   absl::StatusOr<PairedEvent> Add(EventType type, Slice process, Slice f,
                                   const Edn* time, std::uint32_t line);
   // Reads a file, and calls `handle` for each event of a client, except for
@@ -105,24 +109,27 @@ class EventPairing {
     std::size_t op = 0;
     std::string function_name{};
   };
-  struct LatestTime {
+  struct TimedLine {
     std::uint32_t line = 0;  // 0: no event with a :time yet
-    double time = 0;
+    EventTime time{};
   };
 
   struct Event {
     EventType type{};
     std::uint32_t process = 0;
     std::uint32_t line = 0;
-    std::optional<double> time{};
+    std::optional<EventTime> time{};
   };
 
-  void CheckTimeOrder(bool call, double now, std::uint32_t line);
+  absl::StatusOr<std::optional<EventTime>> TimeOf(const Edn* time,
+                                                  std::uint32_t line);
+  void CheckTimeOrder(bool call, EventTime now, std::uint32_t line);
   // Both return a time for each event.
-  absl::StatusOr<std::vector<double>> Times() const;
-  std::vector<double> RelativeProgress() const;
+  absl::StatusOr<std::vector<EventTime>> Times() const;
+  std::vector<EventTime> RelativeProgress() const;
   bool ListedByProcess() const;
-  std::vector<std::uint64_t> Positions(const std::vector<double>& times) const;
+  std::vector<std::uint64_t> Positions(
+      const std::vector<EventTime>& times) const;
 
   Interner* processes_;
   bool requires_invoke_;
@@ -130,8 +137,9 @@ class EventPairing {
   std::vector<Event> events_;
   std::size_t op_count_ = 0;
   std::size_t ops_without_invoke_ = 0;
-  LatestTime latest_call_;
-  LatestTime latest_return_;
+  TimedLine first_time_;
+  TimedLine latest_call_;
+  TimedLine latest_return_;
   std::string contradiction_;  // the first one between :time and the lines
   Interner skipped_functions_;
 };

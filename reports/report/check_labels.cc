@@ -42,6 +42,7 @@ constexpr std::pair<Slice, Slice> kCollectionFailures[] = {
     {"changed-sum", "total balance changed"},
     {"dirty-read", "refused element returned"},
     {"duplicate-apply", "element dequeued twice"},
+    {"duplicate-element", "duplicate element"},
     {"lost-ack", "element lost"},
     {"lost-balance", "account without a balance"},
     {"missing-account", "missing account"},

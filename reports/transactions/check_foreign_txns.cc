@@ -319,12 +319,53 @@ class ForeignTxnChecker {
     if (result_.steps == order_edges) {
       SetUntested("no transaction depends on another", &result_);
     }
+    if (const Slice gap = result_.holds() ? MissingEvidence() : "";
+        !gap.empty()) {
+      result_.status = CheckStatus::kInconclusive;
+      result_.notes.emplace(result_.notes.begin(), gap);
+    }
     return std::move(result_);
   }
 
  private:
   // How hard an anomaly is to understand.
   enum Complexity : std::size_t { kLostWrite, kStaleRead, kOneRead, kCycle };
+
+  // Says why the absence of anomalies proves too little; empty if it suffices.
+  Slice MissingEvidence() const {
+    if (versions_.reads_without_writer() > 0) {
+      return "the history has no writes, so it cannot show that one was lost "
+             "or made up; record the writes too";
+    }
+    if (WritesAreNeverRead())
+      return "no transaction read another transaction's write";
+    const bool lacks_process =
+        absl::c_any_of(history_.txns, [this](const ForeignTxn& txn) {
+          return history_.processes.Text(txn.process).empty();
+        });
+    return lacks_process &&
+                   OrderOf(options_.requested_level) == TxnOrder::kSession
+               ? "the session order is unknown; give every event a :process"
+               : "";
+  }
+
+  // The weakest levels allow a database to drop every write. A short example
+  // of an anomaly may have no such read either.
+  bool WritesAreNeverRead() const {
+    constexpr std::size_t kMinWrites = 10;
+    std::size_t writes = 0;
+    for (const ForeignTxn& txn : history_.txns) {
+      if (txn.outcome != Outcome::kOk) continue;
+      for (std::uint32_t i = 0; i < txn.step_count; ++i) {
+        writes +=
+            history_.steps[txn.first_step + i].kind != TxnStep::Kind::kRead;
+      }
+    }
+    return writes >= kMinWrites &&
+           absl::c_all_of(versions_.reads(), [](const auto& read) {
+             return read.writer_txn == kNoTxn;
+           });
+  }
 
   // A transaction that is not committed, or has no process, is in no order.
   std::vector<TxnTimes> Times() {

@@ -27,8 +27,8 @@ namespace {
 using AnomalyKind = ElementAnomaly::Kind;
 using CallKind = CollectionCall::Kind;
 
-constexpr Slice kCollectionNames[] = {"bank", "set", "counter", "queue",
-                                      "linearizable set"};
+constexpr Slice kCollectionNames[] = {"bank",  "set", "counter",
+                                      "queue", "set", "linearizable set"};
 
 std::string TextOf(const ForeignCall& call) {
   constexpr std::size_t kMax = 120;
@@ -43,8 +43,11 @@ std::string TextOf(const ForeignCall& call) {
 class CollectionChecker {
  public:
   CollectionChecker(absl::Span<const ForeignCall> calls, Collection collection,
-                    std::optional<std::int64_t> initial)
-      : calls_(calls), collection_(collection), initial_(initial) {
+                    const CollectionOptions& options)
+      : calls_(calls),
+        collection_(collection),
+        initial_(options.initial),
+        negative_balances_(options.negative_balances) {
     result_.name = std::string(kCollectionNames[std::size_t(collection)]);
     result_.id = absl::StrReplaceAll(result_.name, {{" ", "-"}});
     result_.method = "counts";
@@ -57,6 +60,7 @@ class CollectionChecker {
         status = CheckBank();
         break;
       case Collection::kSet:
+      case Collection::kFullSet:
       case Collection::kLinearizableSet:
         status = CheckSetModel();
         break;
@@ -107,7 +111,59 @@ class CollectionChecker {
     result_.AddExample(std::move(finding));
   }
 
+  // A violation remains. The first note is shown as the reason.
+  void SetInconclusive(std::string why) {
+    if (result_.status == CheckStatus::kViolated) return;
+    result_.status = CheckStatus::kInconclusive;
+    result_.notes.insert(result_.notes.begin(), std::move(why));
+  }
+
+  // Only a read that began after a call of `write` was acknowledged can show
+  // that the call was lost.
+  void RequireReadAfterWrite(Slice write, std::string otherwise) {
+    std::uint64_t first_return = ForeignCall::kNever;
+    for (const ForeignCall& call : calls_) {
+      if (call.outcome != Outcome::kOk) continue;
+      if (call.f == write) {
+        first_return = std::min(first_return, call.return_seq);
+      } else if (call.call_seq > first_return) {
+        return;
+      }
+    }
+    if (first_return != ForeignCall::kNever)
+      SetInconclusive(std::move(otherwise));
+  }
+
   // ---- bank ----
+
+  static absl::Status RequireTransferValue(const ForeignCall& call) {
+    const Edn* const amount = call.value.Find("amount");
+    if (call.value.IsNil() ||
+        (call.value.Find("from") != nullptr &&
+         call.value.Find("to") != nullptr && amount != nullptr &&
+         amount->type == Edn::Type::kInteger)) {
+      return absl::OkStatus();
+    }
+    return LineError(call.line,
+                     "a transfer requires :value {:from account :to account "
+                     ":amount integer}");
+  }
+
+  // Without --initial, only a read before all transfers shows the right sum.
+  void RequireKnownSum(absl::int128 first_sum) {
+    const auto first = absl::c_find_if(calls_, [](const ForeignCall& call) {
+      return call.f == "read" && call.outcome == Outcome::kOk;
+    });
+    if (absl::c_none_of(calls_, [first](const ForeignCall& call) {
+          return call.f == "transfer" && call.call_seq < first->return_seq;
+        })) {
+      return;
+    }
+    SetInconclusive(absl::StrFormat(
+        "money may have been lost before the first read; if the accounts "
+        "started with its sum, pass --initial %d",
+        first_sum));
+  }
 
   absl::Status CheckBank() {
     std::optional<absl::int128> total = initial_;
@@ -115,6 +171,10 @@ class CollectionChecker {
     for (const ForeignCall& call : calls_) {
       if (call.f != "read" && call.f != "transfer")
         return UnknownFunctionError(call);
+      if (call.f == "transfer" && call.outcome != Outcome::kFail) {
+        if (absl::Status valid = RequireTransferValue(call); !valid.ok())
+          return valid;
+      }
       if (call.f != "read" || call.outcome != Outcome::kOk) continue;
       if (call.value.type != Edn::Type::kMap) {
         return LineError(call.line,
@@ -138,10 +198,11 @@ class CollectionChecker {
           return LineError(call.line, "a balance must be an integer");
         }
         sum += balance.integer;
-        if (balance.integer < 0) {
+        if (balance.integer < 0 && !negative_balances_) {
           Add("negative-balance", &call,
-              absl::StrCat("An account has a balance of ", balance.integer,
-                           "."),
+              absl::StrCat(
+                  "An account has a balance of ", balance.integer,
+                  ". If the bank allows overdrafts, pass --negative-balances."),
               "no balance is negative");
         }
       }
@@ -157,10 +218,13 @@ class CollectionChecker {
     }
     CheckAccounts();
     result_.summary = PluralizedCount(reads, "read") + " of all accounts";
+    RequireReadAfterWrite("transfer", "no account was read after a transfer");
     if (reads == 0) SetUntested("no account was read", &result_);
     if (initial_ || !total) return absl::OkStatus();
+    RequireKnownSum(*total);
     if (reads == 1)
       SetUntested("one read cannot show that the sum changed", &result_);
+    if (result_.status != CheckStatus::kViolated) return absl::OkStatus();
     result_.notes.push_back(
         absl::StrFormat("the check assumes that the sum of the first read, %d, "
                         "is correct; pass the actual sum with --initial",
@@ -195,7 +259,7 @@ class CollectionChecker {
       const Edn* const from = call.value.Find("from");
       const Edn* const to = call.value.Find("to");
       const Edn* const amount = call.value.Find("amount");
-      if (from == nullptr || to == nullptr || amount == nullptr) continue;
+      if (amount == nullptr) continue;  // the value is nil
       sent[AccountName(*from)] += amount->integer;
       received[AccountName(*to)] += amount->integer;
     }
@@ -276,8 +340,10 @@ class CollectionChecker {
     const Edn& value = call.value;
     if (!adds && !out->ok()) return absl::OkStatus();
     if (collection_ == Collection::kCounter) {
-      out->number = value.integer;
-      if (value.type == Edn::Type::kInteger || call.outcome == Outcome::kFail) {
+      const bool unset = !adds && value.IsNil();
+      out->number = unset ? initial_.value_or(0) : value.integer;
+      if (unset || value.type == Edn::Type::kInteger ||
+          call.outcome == Outcome::kFail) {
         return absl::OkStatus();
       }
       return LineError(call.line, "counter values must be integers");
@@ -308,9 +374,12 @@ class CollectionChecker {
     const std::set<std::string> found(last->elements.begin(),
                                       last->elements.end());
     NoteLateAdds(last->call, found);
-    if (const std::size_t extra = last->elements.size() - found.size()) {
+    if (collection_ != Collection::kSet) {
+      AddDuplicateFindings(*calls);
+    } else if (const std::size_t extra = last->elements.size() - found.size()) {
       result_.notes.push_back(
-          absl::StrCat("duplicate elements in the last read: ", extra));
+          absl::StrCat("duplicate elements in the last read: ", extra,
+                       "; --model set-full forbids this"));
     }
     AddSetFindings(AnalyzeSet(*calls).anomalies);
     std::set<Slice> added;
@@ -324,27 +393,33 @@ class CollectionChecker {
     return absl::OkStatus();
   }
 
-  // Counts the adds that were answered too late for the last read, which was
-  // called at `last_call`. If a read was called after one of these adds and got
-  // no result, the check is inconclusive.
+  // The check is inconclusive if adds were answered too late for the last read,
+  // which was called at `last_call`, and are not in it.
   void NoteLateAdds(std::uint64_t last_call,
                     const std::set<std::string>& found) {
-    std::size_t late = 0;
-    std::uint64_t first_return = ForeignCall::kNever;
-    bool read_failed = false;
-    for (const ForeignCall& call : calls_) {
-      if (call.f == "read") {
-        read_failed |= call.call_seq > first_return;
-      } else if (call.outcome == Outcome::kOk && call.return_seq > last_call &&
-                 !found.contains(EdnText(call.value))) {
-        ++late;
-        first_return = std::min(first_return, call.return_seq);
-      }
-    }
+    const auto late = absl::c_count_if(calls_, [&](const ForeignCall& call) {
+      return call.f == "add" && call.outcome == Outcome::kOk &&
+             call.return_seq > last_call &&
+             !found.contains(EdnText(call.value));
+    });
     if (late == 0) return;
-    if (read_failed) result_.status = CheckStatus::kInconclusive;
-    result_.notes.push_back(absl::StrCat(
-        "adds not checked, because no read after them succeeded: ", late));
+    SetInconclusive(absl::StrCat(
+        "adds not checked, because no read after them succeeded: ", late,
+        "; read the set at the end"));
+  }
+
+  void AddDuplicateFindings(const std::vector<CollectionCall>& calls) {
+    for (CallIndex i = 0; i < calls.size(); ++i) {
+      std::vector<Slice> read(calls[i].elements.begin(),
+                              calls[i].elements.end());
+      absl::c_sort(read);
+      const auto twice = absl::c_adjacent_find(read);
+      if (twice == read.end()) continue;
+      Add("duplicate-element", &calls_[i],
+          absl::StrCat("This read contains ", PrintableText(*twice),
+                       " more than once."),
+          "a set contains each element once");
+    }
   }
 
   void AddSetFindings(const std::vector<ElementAnomaly>& anomalies) {
@@ -418,6 +493,7 @@ class CollectionChecker {
           " was read before any add; if that is the initial value, pass ",
           "--initial ", start));
     }
+    RequireReadAfterWrite("add", "the counter was not read after an add");
     if (reads.empty()) SetUntested("the counter was never read", &result_);
     if (absl::c_none_of(*calls, [](const CollectionCall& call) {
           return call.kind == CallKind::kAdd &&
@@ -428,9 +504,32 @@ class CollectionChecker {
     return absl::OkStatus();
   }
 
+  // Counts the acknowledged enqueues whose element never came out.
+  static std::size_t CountNeverDequeued(
+      const std::vector<CollectionCall>& calls) {
+    std::map<Slice, std::int64_t> balance;
+    for (const CollectionCall& call : calls) {
+      if (!call.ok()) continue;
+      for (const std::string& element : call.elements) {
+        balance[element] += call.kind == CallKind::kAdd ? 1 : -1;
+      }
+    }
+    std::size_t count = 0;
+    for (const auto& [element, left] : balance) {
+      count += std::size_t(std::max<std::int64_t>(left, 0));
+    }
+    return count;
+  }
+
   absl::Status CheckQueueModel() {
-    const auto calls = Convert({"enqueue", "drain", "dequeue"});
+    auto calls = Convert({"enqueue", "drain", "dequeue"});
     if (!calls.ok()) return calls.status();
+    // A client may also drain the queue by dequeuing until it is empty.
+    const auto last = std::find_if(
+        calls->rbegin(), calls->rend(), [](const CollectionCall& call) {
+          return call.kind != CallKind::kAdd && call.ok();
+        });
+    if (last != calls->rend() && last->elements.empty()) last->is_final = true;
     const QueueAnalysis facts = AnalyzeQueue(*calls);
     if (facts.missing_count > 0 && facts.unknown_dequeues > 0) {
       result_.notes.push_back(absl::StrCat(
@@ -440,8 +539,7 @@ class CollectionChecker {
     }
     if (facts.missing_count > facts.unknown_dequeues &&
         facts.unknown_drains > 0) {
-      result_.status = CheckStatus::kInconclusive;
-      result_.notes.push_back(
+      SetInconclusive(
           "elements are missing, but a drain without a response may have "
           "removed them");
     }
@@ -465,9 +563,11 @@ class CollectionChecker {
     }
     result_.summary =
         PluralizedCount(facts.dequeued_count, "element") + " dequeued";
-    if (facts.last_final_call == kNoCall) {
-      result_.notes.push_back(
-          "the history has no drain, so lost elements cannot be detected");
+    if (const std::size_t left = CountNeverDequeued(*calls);
+        left > facts.missing_count) {
+      SetInconclusive(absl::StrCat(
+          "elements that may be lost or still in the queue: ",
+          left - facts.missing_count, "; drain the queue at the end"));
     }
     if (facts.dequeued_count == 0)
       SetUntested("nothing was dequeued", &result_);
@@ -477,6 +577,7 @@ class CollectionChecker {
   const absl::Span<const ForeignCall> calls_;
   const Collection collection_;
   const std::optional<std::int64_t> initial_;
+  const bool negative_balances_;
   CheckResult result_;
 };
 
@@ -502,9 +603,9 @@ void MergeKeyResult(Slice key, CheckResult one, CheckResult* all) {
 
 absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
                                          Collection collection,
-                                         std::optional<std::int64_t> initial) {
+                                         const CollectionOptions& options) {
   if (calls.empty() || calls[0].key.empty()) {
-    return CollectionChecker(calls, collection, initial).Run();
+    return CollectionChecker(calls, collection, options).Run();
   }
   const std::string name(kCollectionNames[std::size_t(collection)]);
   CheckResult all{.name = name,
@@ -518,7 +619,7 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
        begin = end, ++keys) {
     while (end < calls.size() && calls[end].key == calls[begin].key) ++end;
     absl::StatusOr<CheckResult> one =
-        CollectionChecker({&calls[begin], end - begin}, collection, initial)
+        CollectionChecker({&calls[begin], end - begin}, collection, options)
             .Run();
     if (!one.ok()) return one;
     MergeKeyResult(calls[begin].key, *std::move(one), &all);
@@ -536,20 +637,22 @@ absl::StatusOr<CheckResult> CheckEachKey(const std::vector<ForeignCall>& calls,
 }  // namespace
 
 bool ParseCollection(Slice name, Collection* out) {
-  const auto* const end =
-      &kCollectionNames[std::size_t(Collection::kLinearizableSet)];
-  const auto* const found = std::find(std::begin(kCollectionNames), end,
-                                      name == "set-full" ? "set" : name);
+  if (name == "set-full") {
+    *out = Collection::kFullSet;
+    return true;
+  }
+  const auto* const end = &kCollectionNames[std::size_t(Collection::kFullSet)];
+  const auto* const found = std::find(std::begin(kCollectionNames), end, name);
   if (found == end) return false;
   *out = Collection(found - std::begin(kCollectionNames));
   return true;
 }
 
-absl::StatusOr<CheckResult> CheckCollection(
-    const ForeignCalls& history, Collection collection,
-    std::optional<std::int64_t> initial) {
+absl::StatusOr<CheckResult> CheckCollection(const ForeignCalls& history,
+                                            Collection collection,
+                                            const CollectionOptions& options) {
   absl::StatusOr<CheckResult> result =
-      CheckEachKey(history.calls, collection, initial);
+      CheckEachKey(history.calls, collection, options);
   if (!result.ok()) return result;
   if (history.real_time_source == RealTimeSource::kUnknown &&
       collection != Collection::kBank) {

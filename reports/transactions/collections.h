@@ -6,10 +6,16 @@
 //            element whose :add was answered or that an earlier read had, and
 //            all reads have only added elements. A note says if another read
 //            lacks an element. In a linearizable set, that is a violation
+//   set-full like set, but no read has an element twice
 //   counter  :add a number, :read the sum: it counts every :add that was
-//            answered before the read, and none that began after it
+//            answered before the read, and none that began after it. A read of
+//            nil is the initial value
 //   queue    :enqueue, :dequeue, :drain: every dequeued element was enqueued,
-//            and after a drain no element is missing
+//            and no element is missing after a drain, or after a last dequeue
+//            that returns nil
+//
+// If the history cannot show whether an acknowledged write was lost, the result
+// is inconclusive.
 #ifndef WR_REPORTS_TRANSACTIONS_COLLECTIONS_H_
 #define WR_REPORTS_TRANSACTIONS_COLLECTIONS_H_
 
@@ -28,19 +34,25 @@ enum class Collection : std::uint8_t {
   kSet,
   kCounter,
   kQueue,
+  kFullSet,
   kLinearizableSet
 };
-// Parses "bank", "set" (or "set-full"), "counter" or "queue". For any other
+// Parses "bank", "set", "set-full", "counter" or "queue". For any other
 // name, returns false and leaves `*out` unchanged.
 bool ParseCollection(Slice name, Collection* out);
 
+struct CollectionOptions {
+  // The sum of a bank (default: that of a read before all transfers), or the
+  // first value of a counter (default: 0).
+  std::optional<std::int64_t> initial{};
+  bool negative_balances = false;  // a bank allows overdrafts
+};
+
 // Checks each key separately. Returns InvalidArgument "line N: ..." if an
-// operation does not belong to the model. `initial` is the sum of a bank
-// (default: that of its first read), or the first value of a counter (default:
-// 0).
+// operation does not belong to the model, or has a malformed value.
 absl::StatusOr<CheckResult> CheckCollection(
     const ForeignCalls& history, Collection collection,
-    std::optional<std::int64_t> initial = std::nullopt);
+    const CollectionOptions& options = {});
 
 }  // namespace wringer::reports
 

@@ -19,9 +19,11 @@ bool IsNotTransaction(const Edn& event) {
   const std::string& f = event.Find("f")->text;
   if (f == "txn" || f == "read" || f == "write") return false;
   const Edn* const value = event.Find("value");
-  if (IsKeyedTransaction(value)) return false;
-  return value == nullptr || !value->IsSequence() || value->items.empty() ||
-         !value->items[0].IsSequence();
+  if (value == nullptr || value->items.empty()) return true;
+  // Any other collection may be data that was read or written, so it must be a
+  // valid transaction.
+  return IsSetup(event) && !IsKeyedTransaction(value) &&
+         !(value->IsSequence() && value->items[0].IsSequence());
 }
 
 class TxnImporter {

@@ -88,6 +88,7 @@ struct CheckOptionsCli {
   std::string isolation;               // of transactions; empty: the strictest
   std::string order;                   // of transactions; empty: not given
   std::string sort_by;                 // "lines" or "time"; empty: not given
+  bool negative_balances = false;      // a bank allows overdrafts
   std::uint64_t budget = 0;            // steps; 0: the default
   std::string html;                    // --html; empty: no page
 };

@@ -324,16 +324,19 @@ void AddCheck(CommandLine* line) {
       "kv, list-append, rw-register, bank, set, set-full, counter, queue");
   app->add_option("--level", options->level,
                   "Checks to run: linearizable or all (default: linearizable)");
-  app->add_option(
-      "--format", options->format,
-      "wringer, jepsen-edn, jepsen-json, jepsen-log, porcupine-kv (default: "
-      "auto-detect). The file may be compressed with gzip or zstd");
+  app->add_option("--format", options->format,
+                  "wringer, jepsen-edn, jepsen-json, jepsen-log (jepsen.log or "
+                  "history.txt), porcupine-kv (default: "
+                  "auto-detect). The file may be compressed with gzip or zstd");
   app->add_option("--initial", options->initial,
                   "Initial value of a register (default: nil) or counter "
                   "(default: 0), or the total balance of a bank");
   app->add_option("--nil-reads", options->nil_reads,
                   "Meaning of a Jepsen read of nil: any (the value is unknown) "
-                  "or absent (there was no value) (default: any)");
+                  "or absent (there was no value) (default: absent in a log, "
+                  "otherwise both must pass)");
+  app->add_flag("--negative-balances", options->negative_balances,
+                "The accounts of a bank may be overdrawn");
   app->add_option(
       "--isolation", options->isolation,
       "Isolation level to check: strict-serializable (default), serializable, "

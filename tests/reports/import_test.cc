@@ -491,7 +491,8 @@ TEST(JepsenLog, ErrorsIncludeTheLineNumber) {
   const auto error = [](const std::string& text) {
     return ErrorOf(ImportJepsenLog(text, {}));
   };
-  EXPECT_EQ(error("INFO ok\nrubbish\n"), "line 2: not a Jepsen log line");
+  EXPECT_EQ(error("0\t:invoke\t:read\tnil\nrubbish\n"),
+            "line 2: neither an operation nor a Jepsen log line");
   EXPECT_EQ(error("INFO  jepsen.util - x\t:ok\t:read\t1"),
             "line 1: the process is not a number");
   EXPECT_EQ(error("INFO  jepsen.util - :client\t:ok\t:read\t1"),
@@ -499,7 +500,7 @@ TEST(JepsenLog, ErrorsIncludeTheLineNumber) {
   EXPECT_TRUE(absl::StrContains(error("INFO  jepsen.util - 0 :ok :cas false"),
                                 "use :fail"));
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:steal\t1"),
-            "line 1: unknown operation :steal");
+            "line 1: :f :steal is not an operation of model cas-register");
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:write\t[}"),
             "line 1: invalid value [}");
 }

@@ -15,6 +15,7 @@
 #include "reports/exchanges/check_exchanges.h"
 #include "reports/history/describe.h"
 #include "reports/history/import.h"
+#include "reports/history/jepsen_log.h"
 #include "reports/history/json_writer.h"
 #include "reports/history/jsonl.h"
 #include "reports/history/unpack.h"
@@ -123,6 +124,9 @@ std::vector<std::pair<Slice, std::optional<std::string>>> CheckOptionValues(
           {"--isolation", given(options.isolation)},
           {"--order", given(options.order)},
           {"--sort-by", given(options.sort_by)},
+          {"--negative-balances", options.negative_balances
+                                      ? std::optional<std::string>("")
+                                      : std::nullopt},
           {"--budget",
            given(options.budget > 0 ? absl::StrCat(options.budget) : "")}};
 }
@@ -137,7 +141,10 @@ int WritePageIfRequested(
   std::string command = "wringer check " + ShellQuoted(options.history);
   if (!options.format.empty()) command += " --format " + options.format;
   for (const auto& [name, value] : CheckOptionValues(options)) {
-    if (value) absl::StrAppend(&command, " ", name, " ", ShellQuoted(*value));
+    if (!value) continue;
+    absl::StrAppend(&command, " ", name);
+    if (name != "--negative-balances")
+      absl::StrAppend(&command, " ", ShellQuoted(*value));
   }
   const absl::Status written = sim::WriteFile(
       options.html, reports::CheckPage(options.history, command, results,
@@ -198,6 +205,16 @@ int PrintNativeResults(const CommonOptions& common,
   return ExitCodeOfCheck(overall);
 }
 
+// Other checks cannot make up for acknowledged writes that were never verified.
+void RequireSearchForLoss(CheckResult* result) {
+  if (result->id != "lost-acks" || result->coverage == 0 ||
+      result->status != CheckStatus::kNotApplicable) {
+    return;
+  }
+  result->status = CheckStatus::kInconclusive;
+  result->notes.insert(result->notes.begin(), result->summary);
+}
+
 int CheckNativeFile(const CommonOptions& common, const CheckOptionsCli& options,
                     Slice text) {
   const auto history = reports::ReadJsonl(text);
@@ -233,6 +250,7 @@ int CheckNativeFile(const CommonOptions& common, const CheckOptionsCli& options,
     check.guaranteed.push_back(reports::Check::kScans);
   }
   std::vector<CheckResult> results = reports::CheckHistory(*history, check);
+  for (CheckResult& result : results) RequireSearchForLoss(&result);
   reports::AddTransactionChecks(*history, *TxnLevelOf(options), &results);
   if (std::vector<CheckResult> more = reports::CheckExchanges(*history);
       !more.empty()) {
@@ -293,9 +311,18 @@ int ReportForeignResult(const CommonOptions& common,
       history, {result}, operations_of);
 }
 
+// `events` is the history as EDN or JSON.
 int CheckTxnFile(const CommonOptions& common, const CheckOptionsCli& options,
-                 Slice model, Slice format, Slice text) {
-  std::vector<Slice> used = {"--model", "--sort-by"};
+                 Slice model, Slice format,
+                 const absl::StatusOr<Slice>& events) {
+  std::vector<Slice> used = {"--model"};
+  CheckOptionsCli effective = options;
+  if (format == "jepsen-log") {
+    effective.sort_by = "lines";  // one logger wrote all lines
+  } else {
+    used.push_back("--sort-by");
+  }
+  if (model == "bank") used.push_back("--negative-balances");
   if (model == "list-append" || model == "rw-register") {
     used.insert(used.end(), {"--isolation", "--order", "--budget"});
   }
@@ -304,7 +331,9 @@ int CheckTxnFile(const CommonOptions& common, const CheckOptionsCli& options,
   }
   if (model == "set-full") used.push_back("--level");
   if (HasUnusedOption(options, model, used)) return sim::kUsage;
-  const auto result = CheckTxnModel(options, model, format, text);
+  const auto result = events.ok()
+                          ? CheckTxnModel(effective, model, format, *events)
+                          : events.status();
   if (!result.ok()) {
     return PrintError(
         absl::StrCat(options.history, ": ",
@@ -316,29 +345,33 @@ int CheckTxnFile(const CommonOptions& common, const CheckOptionsCli& options,
                              *result, result->coverage);
 }
 
-// Adds a note if the history is accepted only because a read of nil may stand
-// for any value.
-void HintAtNilReads(Slice format, Slice text, reports::ImportOptions import,
-                    CheckResult* result) {
-  constexpr reports::SearchBudget kToTry{.steps = 1'000'000};
+// A read of nil may stand for any value, or for none. Unless the user has said
+// which, the history must pass with both meanings. `result` is for the first.
+void RequireBothNilMeanings(Slice format, Slice text,
+                            reports::ImportOptions import,
+                            const reports::SearchBudget& budget,
+                            CheckResult* result) {
   import.nil_read_is_absent = true;
   const auto history = reports::ImportForeign(format, text, import);
-  if (!history.ok()) return;
-  if (reports::CheckImportedHistory(*history, kToTry).findings.empty()) return;
-  result->notes.push_back(
-      "with --nil-reads absent the history FAILS: use that option if a read of "
-      "nil means that there was no value");
+  const CheckStatus status =
+      history.ok() ? reports::CheckForeign(*history, budget).status
+                   : CheckStatus::kInconclusive;
+  if (status == CheckStatus::kHolds || status == CheckStatus::kNotApplicable)
+    return;
+  result->status = CheckStatus::kInconclusive;
+  result->notes.insert(
+      result->notes.begin(),
+      absl::StrCat("with --nil-reads absent the history ",
+                   status == CheckStatus::kViolated ? "FAILS" : "is undecided",
+                   "; pass that option if a read of nil means that there was "
+                   "no value, or --nil-reads any if its value is unknown"));
 }
 
+// For the models that are checked for linearizability.
 int CheckImportedHistory(const CommonOptions& common,
                          const CheckOptionsCli& options, Slice format,
                          Slice text) {
-  const std::string txns =
-      options.model.empty() ? GuessTxnModel(text) : options.model;
-  const bool events = format == "jepsen-edn" || format == "jepsen-json";
-  if (events && IsTxnModel(txns)) {
-    return CheckTxnFile(common, options, txns, format, text);
-  }
+  const bool is_log = format == "jepsen-log";
   ForeignModel model = ForeignModel::kCasRegister;
   if (format == "porcupine-kv") {
     model = ForeignModel::kKv;
@@ -357,12 +390,11 @@ int CheckImportedHistory(const CommonOptions& common,
         "list-append, rw-register, bank, set, set-full, counter, queue");
   }
   std::vector<Slice> used = {"--model", "--level", "--budget"};
-  if (format != "jepsen-log") used.push_back("--sort-by");
+  if (!is_log) used.push_back("--sort-by");
   if (model != ForeignModel::kMutex) {
     used.push_back("--initial");
-    // A read of nil can mean "unknown value" only in jepsen-edn and
-    // jepsen-json, and not in the model kv. Elsewhere it means "no value".
-    const bool may_be_unknown = events && model != ForeignModel::kKv;
+    // In the model kv, a read of nil always means "no value".
+    const bool may_be_unknown = model != ForeignModel::kKv;
     if (may_be_unknown || options.nil_reads == "absent")
       used.push_back("--nil-reads");
   }
@@ -372,7 +404,9 @@ int CheckImportedHistory(const CommonOptions& common,
   const reports::ImportOptions import{
       .model = model,
       .initial_value = options.initial,
-      .nil_read_is_absent = options.nil_reads == "absent",
+      .nil_read_is_absent = options.nil_reads.empty()
+                                ? std::nullopt
+                                : std::optional(options.nil_reads == "absent"),
       .order = EventOrderOf(options)};
   const auto history = reports::ImportForeign(format, text, import);
   if (!history.ok()) {
@@ -391,12 +425,31 @@ int CheckImportedHistory(const CommonOptions& common,
   // some.
   const bool nil_reads = history->skipped_ops.nil_reads > 0 ||
                          model == ForeignModel::kMultiRegister;
-  if (nil_reads && options.nil_reads.empty() && result.findings.empty() &&
-      history->real_time_source != reports::RealTimeSource::kUnknown) {
-    HintAtNilReads(format, text, import, &result);
+  const bool accepted =
+      result.holds() || result.status == CheckStatus::kNotApplicable;
+  if (nil_reads && options.nil_reads.empty() && !is_log && accepted) {
+    RequireBothNilMeanings(format, text, import, budget, &result);
   }
   return ReportForeignResult(common, options, *history, result,
                              history->ops.size());
+}
+
+int CheckForeignFile(const CommonOptions& common,
+                     const CheckOptionsCli& options, Slice format, Slice text) {
+  if (format != "porcupine-kv" &&
+      (options.model.empty() || IsTxnModel(options.model))) {
+    const bool is_log = format == "jepsen-log";
+    const absl::StatusOr<std::string> converted =
+        is_log ? reports::JepsenLogAsEdn(text) : std::string();
+    absl::StatusOr<Slice> events = text;
+    if (is_log) events = converted;
+    const std::string txns = options.model.empty()
+                                 ? GuessTxnModel(events.value_or(text))
+                                 : options.model;
+    if (IsTxnModel(txns))
+      return CheckTxnFile(common, options, txns, format, events);
+  }
+  return CheckImportedHistory(common, options, format, text);
 }
 
 // Reads the history from `path`, or from standard input if `path` is "-".
@@ -458,9 +511,8 @@ int CheckHistoryFile(const CommonOptions& common,
   }
   const Slice format = options.format.empty() ? reports::GuessFormat(*text)
                                               : Slice(options.format);
-  return format == "wringer"
-             ? CheckNativeFile(common, options, *text)
-             : CheckImportedHistory(common, options, format, *text);
+  return format == "wringer" ? CheckNativeFile(common, options, *text)
+                             : CheckForeignFile(common, options, format, *text);
 }
 
 }  // namespace wringer::cli

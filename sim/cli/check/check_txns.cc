@@ -81,7 +81,8 @@ absl::StatusOr<reports::CheckResult> CheckTxnModel(
         !absl::SimpleAtoi(*options.initial, &initial.emplace())) {
       return absl::InvalidArgumentError("--initial must be an integer");
     }
-    return reports::CheckCollection(calls, collection, initial);
+    return reports::CheckCollection(calls, collection,
+                                    {initial, options.negative_balances});
   }
   WR_ASSIGN_OR_RETURN(const TxnLevel level, TxnLevelOf(options));
   WR_ASSIGN_OR_RETURN(

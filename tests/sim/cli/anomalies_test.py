@@ -106,7 +106,8 @@ class Verdicts(Checking):
                 f"{{:process {p} :time {at} :type :{kind} :f :{f} :value {v}}}\n"
                 for p, at, kind, f, v in (
                     (1, read_at, "invoke", "read", "nil"), (1, 40, "ok", "read", value),
-                    (0, 10, "invoke", "write", 1), (0, 20, "ok", "write", 1)))
+                    (0, 10, "invoke", "write", 1), (0, 20, "ok", "write", 1),
+                    (2, 50, "invoke", "read", "nil"), (2, 60, "ok", "read", 1)))
         register = ("--model", "cas-register", "--initial", "0")
         self.check(PASS, logs(30, 1), *register)
         self.check(FAIL, logs(30, 0), *register)

@@ -443,13 +443,6 @@ class Files(unittest.TestCase):
         self.assertNotIn("not proven", self.check(calls).stdout)
         self.assertIn("not proven", self.check(calls, "--budget", "1").stdout)
 
-    def test_output_notes_when_the_verdict_depends_on_how_nil_reads_are_treated(self):
-        calls = [("write", 1), ("read", 1), ("read", "nil")]
-        done = self.check(calls, "--model", "cas-register")
-        self.assertIn("with --nil-reads absent the history FAILS", done.stdout)
-        done = self.check(calls[-1:] + calls[:-1], "--model", "cas-register")
-        self.assertNotIn("FAILS", done.stdout)
-
     def test_stale_read_report_states_that_registers_are_assumed_to_start_at_zero(self):
         done = wringer("check", "tests/testdata/histories/stale-read-from-zero.edn",
                        "--model", "multi-register")

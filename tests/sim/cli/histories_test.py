@@ -3,8 +3,10 @@
 Usage: histories_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import collections
+import datetime
 import json
 import pathlib
+import random
 import re
 import sys
 import unittest
@@ -58,7 +60,7 @@ class Histories(test_util.InScratch):
     def test_json_history_accepts_null_and_object_values(self):
         self.expect(PASS, jepsen_json(("write", 1, "ok"), ("write", None, "ok"),
                                       ("cas", [None, 2], "ok")), *REGISTER)
-        self.expect(PASS, jepsen_json(("read", None, {"a": 1}), ("write", 1, 1)),
+        self.expect(PASS, jepsen_json(("read", None, {"a": 1}), ("write", 1, 1), ("read", None, 1)),
                     *REGISTER, "--initial", '{"a":1}')
 
     def test_transaction_response_that_differs_from_its_invocation_is_rejected(self):
@@ -171,6 +173,129 @@ class Histories(test_util.InScratch):
         self.expect(PASS, own(
             ("op", {**PUT[1], "witness": [1, 1, 1]}),
             ("op", {**GET[1], "witness": [1, 1, 2], "client": 1, "call": [11, 10]})))
+
+    def test_history_that_passes_with_only_one_meaning_of_nil_is_inconclusive(self):
+        written = [("write", 1, 1), ("read", "nil", 1)]
+        nil = ("read", "nil", "nil")
+        self.expect(INCONCLUSIVE, edn(*written, nil), *REGISTER, says="with --nil-reads absent the history FAILS")
+        self.expect(INCONCLUSIVE, edn(*written, nil), *REGISTER, "--json", says='"passed":false')
+        self.expect(FAIL, edn(*written, nil), *REGISTER, "--nil-reads", "absent")
+        self.expect(PASS, edn(*written, nil), *REGISTER, "--nil-reads", "any")
+        self.expect(PASS, edn(nil, *written), *REGISTER)
+        txns = [("txn", "[[:w :x 1]]", "[[:w :x 1]]"), *(("txn", "[[:r :x nil]]", f"[[:r :x {v}]]") for v in (1, "nil"))]
+        self.expect(INCONCLUSIVE, edn(*txns), "--model", "multi-register", says="--nil-reads")
+
+    def test_queue_must_be_emptied_by_a_drain_or_by_dequeues(self):
+        queue = ("--model", "queue")
+        one_left = [("enqueue", 1, 1), ("enqueue", 2, 2), ("dequeue", "nil", 1)]
+        empty, second = ("dequeue", "nil", "nil"), ("dequeue", "nil", 2)
+        self.expect(FAIL, edn(*one_left, empty), *queue, says="2 was enqueued but never dequeued")
+        self.expect(INCONCLUSIVE, edn(*one_left), *queue, says="drain the queue")
+        self.expect(PASS, edn(*one_left, second), *queue)
+        self.expect(PASS, edn(*one_left, empty, second), *queue)
+        self.expect(INCONCLUSIVE, edn(*one_left, ("drain", "nil", "[2]"), ("enqueue", 3, 3)), *queue)
+
+    def test_writes_whose_loss_could_not_show_are_inconclusive(self):
+        self.expect(INCONCLUSIVE, edn(("read", "nil", "nil :found false"), ("write", 1, 1)), *REGISTER)
+        self.expect(INCONCLUSIVE, edn(("add", 1, 1), ("read", "nil", "[1]"), ("add", 2, 2)), "--model", "set")
+        self.expect(INCONCLUSIVE, edn(("read", "nil", 0), ("add", 1, 1)), "--model", "counter")
+        keys = edn(("add", "[7 1]", "[7 1]"), ("read", "[7 nil]", "[7 1]"), ("add", "[8 1]", "[8 1]"))
+        self.expect(INCONCLUSIVE, keys, "--model", "counter", says="key 8")
+        appends = [("txn", f"[[:append :x {i}]]", f"[[:append :x {i}]]") for i in range(10)]
+        self.expect(INCONCLUSIVE, edn(("txn", "[[:r :x nil]]", "[[:r :x []]]"), *appends), says="no transaction read")
+        self.expect(INCONCLUSIVE, edn(("txn", "[[:r :x nil]]", "[[:r :x 1]]")), says="has no writes")
+        self.expect(INCONCLUSIVE, own(GET, PUT).replace('"found":true,"value":"' + BYTES + '"', '"found":false'),
+                    "--level", "all", says="undecided: nothing was read after")
+
+    def test_session_order_cannot_be_checked_without_processes(self):
+        text = edn(("txn", "[[:append :x 1]]", "[[:append :x 1]]"), ("txn", "[[:r :x nil]]", "[[:r :x []]]"))
+        self.expect(FAIL, text, "--order", "session")
+        self.expect(INCONCLUSIVE, text.replace(":process 0", ""), "--order", "session", says=":process")
+
+    def test_bank_needs_its_initial_sum_and_may_allow_overdrafts(self):
+        bank, transfer = ("--model", "bank"), "{:from 0 :to 1 :amount 7}"
+        calls = [("read", "nil", "{0 5, 1 5}"), ("transfer", transfer, transfer), ("read", "nil", "{0 -2, 1 12}")]
+        self.expect(FAIL, edn(*calls), *bank, says="pass --negative-balances")
+        bank += ("--negative-balances",)
+        self.expect(PASS, edn(*calls), *bank)
+        self.expect(FAIL, edn(*calls, ("read", "nil", "{0 -3, 1 12}")), *bank)
+        self.expect(INCONCLUSIVE, edn(*calls[1:], calls[2]), *bank, says="--initial 10")
+        self.expect(PASS, edn(*calls[1:]), *bank, "--initial", "10")
+        self.expect(INCONCLUSIVE, edn(*calls[:2]), *bank, "--initial", "10")
+        self.expect(REFUSED, edn(*calls), "--model", "set", "--negative-balances", says="does not use")
+
+    def test_full_set_forbids_duplicates(self):
+        text = edn(("add", 1, 1), ("read", "nil", "[1 1]"))
+        self.expect(FAIL, text, "--model", "set-full", says="FAIL duplicate element")
+        self.expect(PASS, text, "--model", "set")
+
+    def test_counter_read_of_nil_is_its_initial_value(self):
+        nil, add = ("read", "[3 nil]", "[3 nil]"), ("add", "[3 5]", "[3 5]")
+        self.expect(PASS, edn(nil, add, ("read", "[3 nil]", "[3 5]")), "--model", "counter")
+        self.expect(FAIL, edn(add, nil), "--model", "counter", says="stale read")
+
+    def test_every_layout_of_a_jepsen_log_gets_the_verdict_of_its_edn(self):
+        layouts = ["{}",
+                   "INFO  jepsen.util - {}",
+                   "INFO [2026-01-01 10:00:01,001] jepsen worker 0 - jepsen.print {}",
+                   "INFO\t[jepsen worker 0] jepsen.util: {}",
+                   "2026-01-01 10:00:01,001{{GMT}}\tINFO\t[jepsen worker 0] jepsen.print: {}"]
+        noise = ("WARN\t[main] jepsen.core: Process 3 crashed\njava.io.IOException: 0 :ok\n"
+                 "\tat jepsen.util$timeout.invoke(util.clj:1)\nINFO\t[main] jepsen.util: Retrying\n")
+        models = {
+            "cas-register": lambda v: [("write", "[7 1]", "[7 1]"), ("write", "[7 2]", "[7 2]"), ("read", "[7 nil]", f"[7 {v}]")],
+            "list-append": lambda v: [("txn", "[[:append 1 2]]", "[[:append 1 2]]"),
+                                      ("txn", "[[:r 1 nil]]", f"[[:r 1 [{2 if v == 2 else ''}]]]")],
+            "set": lambda v: [("add", '"a 2"', '"a 2"'), ("read", "nil", f'#{{"a {v}"}}')]}
+        for model, calls_of in models.items():
+            flags = () if model == "list-append" else ("--model", model)
+            for code, calls in (PASS, calls_of(2)), (FAIL, calls_of(1)):
+                self.expect(code, edn(*calls), *flags)
+                lines = [":nemesis\t:info\t:start\t#object[a.B 0x1g"]
+                for f, call, answer in calls:
+                    lines += [f"0\t:invoke\t:{f}\t{call}", f"0\t:ok\t:{f}\t{answer}"]
+                lines += [f"1\t:invoke\t:{f}\t{call}", f"1\t:info\t:{f}\t{call}\tERROR: no\n  Detail: jepsen.x ]"]
+                for layout in layouts:
+                    text = ("" if layout == "{}" else noise) + "".join(layout.format(line) + "\n" for line in lines)
+                    with self.subTest(model=model, layout=layout):
+                        self.expect(code, text, *flags)
+                        self.expect(code, text.expandtabs().replace("\n", "\r\n"), *flags)
+
+    def test_malformed_operation_in_a_log_is_not_skipped(self):
+        start = "INFO\t[w] jepsen.print: 0\t:invoke\t:read\tnil\nINFO\t[w] jepsen.print: "
+        for line in "0\t:okay\t:read\t1", "0\t:ok\t:read", "0\t:ok\t:read\t[1", "0\t:ok\t:read\t1 2", "0":
+            self.expect(REFUSED, start + line + "\n", *REGISTER, says="line 2: ")
+
+    def test_times_order_the_events_in_every_notation(self):
+        def date(at, minutes):
+            return datetime.datetime.fromtimestamp(at // 10**6, datetime.timezone(datetime.timedelta(minutes=minutes))
+                                                   ).replace(microsecond=at % 10**6).isoformat()
+        rng = random.Random(1)
+        notations = [lambda at: 1_800_000_000 * 10**9 + at % 10**9,  # a double cannot tell these apart
+                     lambda at: f"{at / 10**6:.6f}",
+                     lambda at: f'#inst "{date(at, rng.randrange(-720, 720))}"',
+                     lambda at: '"' + date(at, 0).replace("+00:00", "Z") + '"',
+                     lambda at: '"' + date(at, 0)[:-6].replace("T", " ").replace(".", ",") + '"']
+        for notation in notations * 2:
+            start = rng.randrange(10**6, 2 * 10**6) * 10**9
+            # The lines show a stale read. By :time, it is stale only if it is late.
+            for code, offsets in (PASS, (2, 3, 0, 1)), (FAIL, (0, 1, 2, 3)):
+                lines = edn(("txn", "[[:append :x 1]]", "[[:append :x 1]]"), ("txn", "[[:r :x nil]]", "[[:r :x []]]"))
+                self.expect(code, "".join(f"{{:time {notation(start + offset)} :process {i // 2}{line[11:]}\n"
+                                          for i, (offset, line) in enumerate(zip(offsets, lines.splitlines()))))
+
+    def test_field_that_cannot_be_read_is_rejected(self):
+        for time in '"noon"', '"2026-02-30T10:00:00Z"', '"2026-05-01T10:00:00 CET"', ":now", "[1]", "true", "##NaN", "1/2":
+            for model in "cas-register", "counter", "rw-register":
+                self.expect(REFUSED, edn(("read", f"[] :time {time}", "[]")), "--model", model, says="line 1: invalid :time")
+        self.expect(REFUSED, edn(("write", "1 :time 5", '1 :time "2026-05-01T10:00:00Z"')), *REGISTER, says="cannot be compared")
+        self.expect(REFUSED, edn(("read", "nil", '1 :found "no"')), *REGISTER, says=":found must be")
+        self.expect(REFUSED, edn(("read", "nil", "1 :value 2")), *REGISTER, says="duplicate field :value")
+        self.expect(REFUSED, edn(("write", "1 :key 1", "1 :key 2")), *REGISTER, says="different :key")
+        self.expect(REFUSED, edn(("transfer", '{:from 0 :to 1 :amount "7"}', "nil")), "--model", "bank", says=":amount integer")
+        self.expect(REFUSED, edn(("final-read", "nil", "{:x [1]}")), "--model", "list-append", says="line 2: a transaction requires")
+        self.expect(REFUSED, "{:type :ok :f [:txn]}", "--model", "list-append", says="not an operation name")
+        self.expect(REFUSED, own(("op", {"kind": "put", "key_hex": None, "value": BYTES})), says='"key_hex" must be')
 
 
 if __name__ == "__main__":
