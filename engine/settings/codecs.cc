@@ -164,6 +164,11 @@ std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue& value,
   return out;
 }
 
+bool IsSameName(Slice name, Slice written) {
+  const EnumName choice[] = {{name, ""}};
+  return EnumNames{"", choice}.Find(written).has_value();
+}
+
 void ReportUnknownWord(const DocValue& at, Slice what,
                        const std::vector<Slice>& known, DiagnosticLog* log) {
   std::string help = DidYouMean(at.text, known, "");
@@ -219,7 +224,7 @@ std::string QuantitySchema(Dimension dimension, bool range) {
   std::string units;
   switch (dimension) {
     case Dimension::kDuration:
-      units = "(ns|us|ms|s|min|h)";
+      units = "(ns|us|\xc2\xb5s|ms|s|min|h)";
       break;
     case Dimension::kSize:
       units = "(B|KiB|MiB|GiB)";
@@ -232,12 +237,13 @@ std::string QuantitySchema(Dimension dimension, bool range) {
       break;
     case Dimension::kBandwidth:
       return "{\"type\": \"string\", \"pattern\": "
-             "\"^(unlimited|[0-9.]+([kMG]?bit|B|[KMG]iB)/s)$\"}";
+             "\"^(unlimited|[0-9.]+ *([kMG]?bit|B|[KMG]iB)/s)$\"}";
   }
   const std::string one =
-      absl::StrCat("(0|[-+]?[0-9][0-9_]*([.][0-9]+)?", units, ")");
+      absl::StrCat("(0|[-+]?[0-9][0-9_,]*([.][0-9]+)? *", units, ")");
   return absl::StrCat("{\"type\": \"string\", \"pattern\": \"^", one,
-                      range ? absl::StrCat("([.][.]", one, ")?") : "", "$\"}");
+                      range ? absl::StrCat("( *[.][.] *", one, ")?") : "",
+                      "$\"}");
 }
 
 std::string IntegerSchema(const Field& field) {

@@ -55,6 +55,8 @@ std::optional<std::size_t> ReadChoice(const DocValue&, const Field&,
 std::optional<std::vector<const DocValue*>> ReadStrings(const DocValue&,
                                                         const Field&,
                                                         DiagnosticLog*);
+// True if EnumNames::Find would accept `written` for `name`.
+bool IsSameName(Slice name, Slice written);
 void ReportUnknownWord(const DocValue& at, Slice what,
                        const std::vector<Slice>& known, DiagnosticLog* log);
 
@@ -228,7 +230,7 @@ struct FlagSetCodec {
     for (const DocValue* word : *strings) {
       bool found = false;
       for (const FlagName<T>& one : names.flags) {
-        if (one.name != word->text) continue;
+        if (!IsSameName(one.name, word->text)) continue;
         flags.*one.flag = true;
         found = true;
       }

@@ -1,20 +1,53 @@
 #include "engine/settings/names.h"
 
 #include <algorithm>
+#include <string>
+#include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "engine/base/node_names.h"
 
 namespace wringer::settings {
+namespace {
+
+// Reports write "Primary-backup", "power loss" and "B-tree" for the names
+// primary_backup, power-loss and btree.
+std::string WithoutCaseAndSeparators(Slice name) {
+  std::string letters = absl::AsciiStrToLower(name);
+  std::erase_if(letters, [](char c) { return absl::StrContains("-_ ", c); });
+  return letters;
+}
+
+// Choices for which reports use another word than files do.
+constexpr std::pair<Slice, Slice> kPrintedNames[] = {
+    {"primary", "leader"},
+    {"primaries", "leaders"},
+    {"old primary", "old-leader"},
+    {"backup", "follower"},
+    {"backups", "followers"},
+    {"strict serializable", "serializable"},
+    {"snapshot isolation", "snapshot"},
+    {"quorum replication", "quorum"},
+    {"a single node", "single"}};
+
+}  // namespace
 
 std::optional<std::size_t> EnumNames::Find(Slice name) const {
-  // Reports write "primary-backup" for primary_backup, so both must be valid.
-  const auto plain = [](char c) { return c == '_' ? '-' : c; };
-  for (std::size_t i = 0; i < choices.size(); ++i) {
-    if (std::ranges::equal(choices[i].name, name, {}, plain, plain)) return i;
+  auto found = std::ranges::find(choices, name, &EnumName::name);
+  if (found != choices.end()) return std::size_t(found - choices.begin());
+  const std::string plain = WithoutCaseAndSeparators(name);
+  found = std::ranges::find(choices, plain, [](const EnumName& choice) {
+    return WithoutCaseAndSeparators(choice.name);
+  });
+  for (const auto& [printed, written] : kPrintedNames) {
+    if (found == choices.end() && WithoutCaseAndSeparators(printed) == plain)
+      found = std::ranges::find(choices, written, &EnumName::name);
   }
-  return std::nullopt;
+  if (found == choices.end()) return std::nullopt;
+  return std::size_t(found - choices.begin());
 }
 
 std::vector<Slice> EnumNames::ImplementedNames() const {

@@ -71,8 +71,8 @@ struct Decimal {
 };
 
 // Reads a number from the start of `text`. False if there is none or it has
-// more than 18 digits.
-bool ConsumeDecimal(Slice* text, Decimal* out) {
+// more than 18 digits. With `grouped`, commas may separate the thousands.
+bool ConsumeDecimal(Slice* text, Decimal* out, bool grouped = false) {
   const bool negative = absl::ConsumePrefix(text, "-");
   if (!negative) {
     absl::ConsumePrefix(text, "+");
@@ -88,6 +88,8 @@ bool ConsumeDecimal(Slice* text, Decimal* out) {
       out->digits = out->digits * 10 + (c - '0');
       out->decimals += point ? 1 : 0;
       ++digits;
+    } else if (grouped && c == ',' && !point && out->digits > 0) {
+      if (text->substr(1, 4).find_first_not_of("0123456789") != 3) break;
     } else if (c != '_' || digits == 0) {
       break;
     }
@@ -99,6 +101,8 @@ bool ConsumeDecimal(Slice* text, Decimal* out) {
 }
 
 const Unit* FindUnit(const DimensionInfo& info, Slice suffix) {
+  // The HTML report prints the micro sign, which has a Greek twin.
+  if (suffix == "\xc2\xb5s" || suffix == "\xce\xbcs") suffix = "us";
   for (const Unit& unit : info.list) {
     if (unit.suffix == suffix) return &unit;
   }
@@ -110,14 +114,14 @@ const Unit* FindUnit(const DimensionInfo& info, Slice suffix) {
 // into "ms".
 Slice GuessDurationUnit(Slice suffix) {
   static constexpr std::pair<Slice, Slice> kNames[] = {
-      {"m", "min"},        {"mins", "min"},       {"minute", "min"},
-      {"sec", "s"},        {"secs", "s"},         {"second", "s"},
-      {"hr", "h"},         {"hrs", "h"},          {"hour", "h"},
-      {"msec", "ms"},      {"milli", "ms"},       {"millisecond", "ms"},
-      {"usec", "us"},      {"microsecond", "us"}, {"\xc2\xb5s", "us"},
-      {"\xce\xbcs", "us"}, {"nsec", "ns"},        {"nanosecond", "ns"},
+      {"m", "min"},         {"mins", "min"},       {"minute", "min"},
+      {"sec", "s"},         {"secs", "s"},         {"second", "s"},
+      {"hr", "h"},          {"hrs", "h"},          {"hour", "h"},
+      {"msec", "ms"},       {"milli", "ms"},       {"millisecond", "ms"},
+      {"usec", "us"},       {"microsecond", "us"}, {"nsec", "ns"},
+      {"nanosecond", "ns"},
   };
-  std::string word = absl::AsciiStrToLower(absl::StripAsciiWhitespace(suffix));
+  std::string word = absl::AsciiStrToLower(suffix);
   if (word.size() >= 5 && word.back() == 's') word.pop_back();
   for (const auto& [name, unit] : kNames) {
     if (word == name) return unit;
@@ -157,15 +161,13 @@ InputError UnknownUnit(const DimensionInfo& info, Slice suffix, Slice number) {
   std::vector<Slice> known;
   for (const Unit& unit : info.list) known.push_back(unit.suffix);
   std::string help = absl::StrCat("units of ", info.noun, ": ", info.units);
-  const Slice trimmed = absl::StripAsciiWhitespace(suffix);
   if (const std::size_t dash = suffix.find('-'); dash != Slice::npos) {
     help = absl::StrCat("a range is written like \"", number,
                         suffix.substr(0, dash), "..", suffix.substr(dash + 1),
                         "\"");
-  } else if (trimmed.size() < suffix.size() &&
-             FindUnit(info, trimmed) != nullptr) {
-    help = absl::StrCat("write it without a space: \"", number, trimmed, "\"");
-  } else if (const Slice meant = GuessBinaryUnit(info, trimmed);
+  } else if (absl::StartsWith(suffix, ",")) {
+    help = "write a decimal point instead of a comma, and thousands as 1_000";
+  } else if (const Slice meant = GuessBinaryUnit(info, suffix);
              !meant.empty()) {
     help = absl::StrCat("sizes use binary units: \"", number, meant, "\"");
   } else if (info.list.data() == kBandwidths && absl::EndsWith(suffix, "bps")) {
@@ -188,13 +190,16 @@ Slice UnitsOf(Dimension dimension) { return InfoOf(dimension).units; }
 
 InputError ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
   const DimensionInfo& info = InfoOf(dimension);
+  text = absl::StripAsciiWhitespace(text);
   if (dimension == Dimension::kBandwidth && text == kUnlimited) {
     *value = 0;
     return {};
   }
   Slice rest = text;
   Decimal number;
-  if (!ConsumeDecimal(&rest, &number)) {
+  // Reports group only sizes. "1,500 s" may well have a decimal comma.
+  if (!ConsumeDecimal(&rest, &number,
+                      /*grouped=*/dimension == Dimension::kSize)) {
     return {absl::StrCat("\"", text, "\" is not ", info.noun),
             absl::StrCat(info.noun,
                          " is a number of at most 18 digits with a "
@@ -202,6 +207,7 @@ InputError ParseQuantity(Slice text, Dimension dimension, std::int64_t* value) {
                          info.example, "; units: ", info.units)};
   }
   const Slice digits = text.substr(0, text.size() - rest.size());
+  rest = absl::StripLeadingAsciiWhitespace(rest);
   const Unit* unit = FindUnit(info, rest);
   if (unit == nullptr && rest.empty() && number.digits == 0) {
     *value = 0;  // 0 needs no unit

@@ -256,15 +256,12 @@ const std::vector<Slice>& KnownViolations() {
 }
 
 std::optional<Target> ParseTarget(Slice text) {
-  if (const auto role = FindName<Role>(text)) {
-    return Target::Of(*role);
-  }
-  if (absl::ConsumePrefix(&text, "zone:")) {
-    return text.empty() ? std::nullopt
-                        : std::optional(Target::InZone(std::string(text)));
-  }
-  const NodeId id = ParseNodeName(text);
-  return id == kNoNode ? std::nullopt : std::optional(Target::Node(id));
+  // A host may be named "primary" or "Leader", so nodes come first.
+  if (const NodeId id = ParseNodeName(text); id != kNoNode)
+    return Target::Node(id);
+  if (const auto role = FindName<Role>(text)) return Target::Of(*role);
+  if (!absl::ConsumePrefix(&text, "zone:") || text.empty()) return std::nullopt;
+  return Target::InZone(std::string(text));
 }
 
 std::string TargetName(const Target& target) {

@@ -29,13 +29,23 @@ std::optional<Slice> ParenthesizedArgument(Slice text, Slice word) {
   return std::nullopt;
 }
 
+// Reports print rates as "1,079/s". A comma in any other place remains.
+std::string WithoutThousandsSeparators(Slice number) {
+  std::string digits(number);
+  for (std::size_t end = digits.size(); end > 4 && digits[end - 4] == ',';
+       end -= 4) {
+    digits.erase(end - 4, 1);
+  }
+  return digits;
+}
+
 constexpr Slice kReadLevels[] = {"local", "session", "bounded", "leader",
                                  "lease", "quorum",  "strong"};
 
 template <std::size_t n>
 std::optional<std::size_t> IndexOf(const Slice (&words)[n], Slice word) {
   for (std::size_t i = 0; i < n; ++i) {
-    if (words[i] == word) {
+    if (settings::IsSameName(words[i], word)) {
       return i;
     }
   }
@@ -219,8 +229,8 @@ void PaceCodec::Read(const DocValue& value, const Field& field, PaceSpec* out,
   pace.think_time = {0, 0};
   if (!absl::ConsumePrefix(&text, "open ") ||
       !absl::ConsumeSuffix(&text, "/s") ||
-      !absl::SimpleAtoi(text, &pace.per_second) || pace.per_second == 0 ||
-      pace.per_second > 10'000'000) {
+      !absl::SimpleAtoi(WithoutThousandsSeparators(text), &pace.per_second) ||
+      pace.per_second == 0 || pace.per_second > 10'000'000) {
     ReportMalformed(value, "pace", kHelp, log);
     return;
   }
@@ -235,7 +245,7 @@ std::optional<std::string> PaceCodec::Write(const PaceSpec& value) {
                              Dimension::kDuration)));
 }
 std::string PaceCodec::Json(const Field&) {
-  return StringPatternSchema("^(closed( .+)?|open [0-9]+/s)$");
+  return StringPatternSchema("^(closed( .+)?|open [0-9,]+/s)$");
 }
 
 void ReadLevelCodec::Read(const DocValue& value, const Field& field,

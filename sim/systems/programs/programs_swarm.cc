@@ -122,7 +122,9 @@ std::vector<const GuestSpec*> GroupsHitTogether(const Scenario& s,
 bool IsExemptFrom(const Scenario& s, const GuestSpec& row, FaultKind kind) {
   const auto excludes = [kind](const GuestSpec* one) {
     return absl::c_linear_search(one->spare_from, "*") ||
-           absl::c_linear_search(one->spare_from, InfoOf(kind).name);
+           absl::c_any_of(one->spare_from, [kind](Slice name) {
+             return settings::FindName<FaultKind>(name) == kind;
+           });
   };
   return (RoleOf(row) != NodeRole::kServer &&
           InfoOf(kind).fault_class != FaultClass::kPartition) ||

@@ -7,6 +7,7 @@ wringer_test(
     system_data_test.cc
     fault_rows_test.cc
     format_test.cc
+    printed_values_test.cc
     regions_test.cc
     scenario_file_test.cc
     settings_test.cc

@@ -497,7 +497,8 @@ Slice WhyInvalidHostName(Slice name) {
       absl::StartsWith(name, "0x")) {
     return "would be read as an IP address";
   }
-  if (FindName<Role>(name)) return "is reserved as a fault target";
+  if (absl::c_linear_search(NamesOf<Role>().All(), name))
+    return "is reserved as a fault target";
   if (name == "localhost" || (numbered && (name[0] == 'c' || name[0] == 'm'))) {
     return "is reserved";
   }
