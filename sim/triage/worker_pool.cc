@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
@@ -132,7 +133,9 @@ bool UsesTooMuchMemory(pid_t worker, std::uint64_t limit, JobResult* result) {
 // The time of a clock; 0 if it cannot be read.
 std::int64_t ReadClockNanos(clockid_t clock) {
   timespec now{};
-  if (::clock_gettime(clock, &now) != 0) return 0;
+  // A trace or a signal handler may get here on the fiber of a C++ node, where
+  // the C library's function is guarded (sim/systems/library/host_calls.h).
+  if (::syscall(SYS_clock_gettime, clock, &now) != 0) return 0;
   return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
 }
 

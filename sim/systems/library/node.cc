@@ -275,6 +275,13 @@ Operation Node::BeginCompareAndSet(Slice key, Slice expected) {
 
 Transaction Node::BeginTransaction() { return Transaction(this); }
 
+void Node::OnHost(const std::function<void()>& body) {
+  auto& fibers = host_->fibers_on_host;
+  const auto entry = fibers.emplace(id(), env_.fibers->self());
+  const absl::Cleanup leave = [&fibers, entry] { fibers.erase(entry); };
+  body();
+}
+
 void Node::Log(Slice text) { host_->OnLog(id(), text); }
 void Node::SetState(Slice state) { host_->OnState(id(), state); }
 

@@ -5,6 +5,9 @@
 // A crash unwinds their stacks, so do not use `catch (...)`, and do not block
 // in a destructor or in a noexcept function. Times are in nanoseconds: write 20
 // * kMillisecond.
+//
+// In the simulator, a node that uses a file, socket, monotonic clock, thread,
+// contended lock or random source of the host fails the run. See OnHost.
 #ifndef WR_SIM_SYSTEMS_LIBRARY_NODE_H_
 #define WR_SIM_SYSTEMS_LIBRARY_NODE_H_
 
@@ -202,6 +205,10 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   void Log(Slice text);
   // Faults can aim at the states "leader" and "follower".
   void SetState(Slice state);
+
+  // Calls `body`, which may use the host, for example to write a log file. No
+  // fault reaches what it does, and the run must not depend on it.
+  void OnHost(const std::function<void()>& body);
 
   // True if all its fibers have returned.
   bool finished() const { return live_fibers_ == 0; }

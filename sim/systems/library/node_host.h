@@ -5,7 +5,9 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/harness/workloads/call_recorder.h"
@@ -38,6 +40,8 @@ class NodeHost {
   SharedObjects shared;
   // By key, whether transactions use it. Otherwise operations do.
   std::map<std::string, bool> is_transaction_key;
+  // The fibers that are inside Node::OnHost.
+  std::multiset<std::pair<NodeId, env::FiberId>> fibers_on_host;
 };
 
 }  // namespace wringer

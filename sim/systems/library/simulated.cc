@@ -11,6 +11,7 @@
 #include "sim/harness/workloads/client_workload.h"
 #include "sim/harness/workloads/store_client.h"
 #include "sim/scenario/schema/schema.h"
+#include "sim/systems/library/host_calls.h"
 #include "sim/systems/library/node_host.h"
 
 namespace wringer::sim {
@@ -49,7 +50,8 @@ class CustomWorkload final : public Workload {
 
 class LibraryDeployment final : public BlackBox,
                                 private NodeHost,
-                                private StoreClients {
+                                private StoreClients,
+                                private HostCallGuard::Nodes {
  public:
   LibraryDeployment(const Simulation::Parts* parts, Testbed* testbed)
       : BlackBox(testbed),
@@ -87,6 +89,11 @@ class LibraryDeployment final : public BlackBox,
       testbed().RunToFullEndingTime(scenario().run.settle);
     loop().RunFor(scenario().run.settle,
                   [&] { return absl::c_all_of(parts_.ends, holds); });
+    // The node has caught the exception of the failed assertion.
+    if (!test_had_failed_ && !has_uncaught_exception_ && TestHasFailed()) {
+      assertions().Check(
+          {Rule::kAlways, false, "no GoogleTest assertion fails"}, kNoNode);
+    }
     if (loop().has_ended_early()) return;
     for (const Simulation::End& end : parts_.ends) {
       assertions().Check({Rule::kInTheEnd, holds(end), end.name}, kNoNode);
@@ -138,6 +145,7 @@ class LibraryDeployment final : public BlackBox,
   void OnState(NodeId node, Slice state) override { NoteState(node, state); }
   void OnCheck(Rule rule, Slice name, bool condition, NodeId node,
                Slice detail) override {
+    has_uncaught_exception_ |= rule == Rule::kNoException;
     Assert({rule, condition, name, detail}, node);
   }
   void BeforeDiskCall(NodeId node, Slice call, Slice file) override {
@@ -153,10 +161,28 @@ class LibraryDeployment final : public BlackBox,
   std::optional<Nanos> TrueTime() override { return world().now(); }
   CallRecorder* recorder() override { return &calls(); }
 
+  // ---- HostCallGuard::Nodes ----
+  const env::Clock* GuardedNodeClock() override {
+    if (world().fibers().current() == nullptr) return nullptr;
+    for (const auto& [id, node] : nodes_) {
+      const NodeRuntime& runtime = machine(id).runtime();
+      if (runtime.self() == env::FiberId{}) continue;
+      return fibers_on_host.contains({id, runtime.self()}) ? nullptr : &runtime;
+    }
+    return nullptr;
+  }
+
+  bool TestHasFailed() const {
+    return parts_.test_has_failed && parts_.test_has_failed();
+  }
+
   const Simulation::Parts& parts_;
+  const bool test_had_failed_ = TestHasFailed();  // before this run
+  bool has_uncaught_exception_ = false;
   ClientWorkload generated_;
   CustomWorkload custom_;
   std::map<NodeId, std::unique_ptr<Node>> nodes_;
+  HostCallGuard host_call_guard_{this};
 };
 
 // Custom clients may need the whole recovery time for their work, so their runs

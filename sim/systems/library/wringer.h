@@ -72,10 +72,14 @@ class Simulation {
   // scenario and serve. Returns the exit code.
   int Main(int argc, char** argv) const;
 
-  // For unit tests: fuzzes with the seeds 1 to `seeds`, or only $WRINGER_SEED,
-  // in this process. `scenario` is TOML without `format` and `name`, and is
-  // treated as `fuzz` treats a file. Returns "" if all runs pass. Otherwise
-  // returns the seed and the violation of the first that does not.
+  // For unit tests: runs `fuzz` with the seeds 1 to `seeds`, or only
+  // $WRINGER_SEED, until a run fails. `scenario` is TOML without `format` and
+  // `name`. Returns "" if `fuzz` would pass. Otherwise returns the seed and the
+  // summary, with the shrunk failure and the path of its report, which stays
+  // below $WRINGER_OUT or the temporary directory. $WRINGER_RERUNS is --reruns.
+  //
+  // The nodes run in a child process, so the caller does not see what they
+  // write to captured variables. A failed GoogleTest assertion fails the run.
   std::string FirstFailure(std::uint64_t seeds, Slice scenario = "") const;
   // Like `sweep`: generates no faults, and varies no settings.
   std::string FirstFailureAsWritten(std::uint64_t seeds, Slice scenario) const;
@@ -93,6 +97,8 @@ class Simulation {
     Connect store;
     bool handles_disk_errors = false;
     std::vector<End> ends;
+    // Whether an assertion of the unit test has failed; null outside a test.
+    std::function<bool()> test_has_failed;
   };
 
  private:

@@ -255,14 +255,22 @@ class Consumer final : public Store {
 };
 
 TEST(LogWorkload, EveryConsumerReadsToTheEndOfTheLog) {
-  std::deque<std::string> clients;
+  using CallsOfClients = std::deque<std::string>;
+  const auto all_read_last = [](CallsOfClients clients) {
+    std::erase_if(clients, [](const auto& calls) { return calls.size() < 30; });
+    return clients.size() >= 6 &&
+           std::ranges::all_of(
+               clients, [](const auto& calls) { return calls.back() == 'r'; });
+  };
   EXPECT_EQ(Simulation("log")
                 .Servers(1, [](Node& node) { Server(&node, Bug::kNone).Run(); })
-                .StoreClients(6,
-                              [&](Node& node, const std::vector<NodeId>&) {
-                                return std::make_unique<Consumer>(
-                                    &node, &clients.emplace_back());
-                              })
+                .StoreClients(
+                    6,
+                    [](Node& node, const std::vector<NodeId>&) {
+                      return std::make_unique<Consumer>(
+                          &node, &node.Shared<CallsOfClients>().emplace_back());
+                    })
+                .InTheEnd<CallsOfClients>("all have read last", all_read_last)
                 .FirstFailureAsWritten(
                     1,
                     "run = { length = '2s', settle = '2s' }\n"
@@ -271,9 +279,6 @@ TEST(LogWorkload, EveryConsumerReadsToTheEndOfTheLog) {
                     "faults.timeline = [{ at = '1s', do = 'crash', "
                     "node = 'n1', for = '100ms' }]\n"),
             "");
-  std::erase_if(clients, [](const auto& calls) { return calls.size() < 30; });
-  EXPECT_GE(clients.size(), 6u);
-  for (const std::string& calls : clients) EXPECT_EQ(calls.back(), 'r');
 }
 
 INSTANTIATE_TEST_SUITE_P(Each, Collections,

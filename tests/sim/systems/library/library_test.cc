@@ -1,7 +1,9 @@
 // The public library, used as a GoogleTest case of a user would use it.
 #include <gtest/gtest.h>
+#include <unistd.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -21,6 +23,20 @@ constexpr char kShort[] = "run = { length = '1s', settle = '1s' }\n";
   }
   return ::testing::AssertionFailure() << '"' << text << "\" lacks " << words;
 }
+
+// The tests provoke many failures. They need not be shrunk or kept.
+class WithoutShrinking : public ::testing::Environment {
+  void SetUp() override {
+    setenv("WRINGER_RERUNS", "0", 1);
+    setenv("WRINGER_OUT", directory_.c_str(), 1);
+  }
+  void TearDown() override { std::filesystem::remove_all(directory_); }
+
+  const std::string directory_ =
+      ::testing::TempDir() + "wringer-library-test-" + std::to_string(getpid());
+};
+const auto* const kWithoutShrinking =
+    ::testing::AddGlobalTestEnvironment(new WithoutShrinking);
 
 struct Told {
   std::size_t bytes = 0;
@@ -45,12 +61,29 @@ Simulation Appender(bool syncs) {
 TEST(Library, FindsAMissingSyncAndPrintsTheSeed) {
   EXPECT_EQ(Appender(true).FirstFailure(30, kShort), "");
   const std::string failure = Appender(false).FirstFailure(30, kShort);
-  EXPECT_TRUE(
-      Says(failure, "safety/always: assertion failed: nothing is lost: n1 at"));
-  const std::string seed = failure.substr(failure.rfind('=') + 1);
-  setenv("WRINGER_SEED", std::to_string(std::stoi(seed)).c_str(), 1);
-  EXPECT_EQ(Appender(false).FirstFailure(0, kShort), failure);
+  EXPECT_TRUE(Says(failure, "safety/always"));
+  EXPECT_TRUE(Says(failure, "nothing is lost"));
+  const Slice variable = "WRINGER_SEED=";
+  const int seed = std::stoi(
+      failure.substr(failure.find("WRINGER_SEED=") + variable.size()));
+  setenv("WRINGER_SEED", std::to_string(seed).c_str(), 1);
+  const std::string again = Appender(false).FirstFailure(0, kShort);
   unsetenv("WRINGER_SEED");
+  EXPECT_EQ(again.substr(0, again.find('\n')),
+            failure.substr(0, failure.find('\n')));
+}
+
+TEST(Library, AFailureHasTheShrunkStoryAndAReport) {
+  unsetenv("WRINGER_RERUNS");
+  const std::string failure = Appender(false).FirstFailure(30, kShort);
+  setenv("WRINGER_RERUNS", "0", 1);
+  EXPECT_TRUE(Says(failure, "n1 loses power"));
+  EXPECT_TRUE(Says(failure, "shrunk from"));
+  const std::size_t end = failure.rfind("/report.html");
+  ASSERT_NE(end, std::string::npos) << failure;
+  const std::size_t begin = failure.rfind(' ', end) + 1;
+  EXPECT_TRUE(std::filesystem::exists(failure.substr(begin, end - begin) +
+                                      "/report.html"));
 }
 
 TEST(Library, UncaughtExceptionFailsTheRun) {
@@ -60,10 +93,11 @@ TEST(Library, UncaughtExceptionFailsTheRun) {
   EXPECT_TRUE(Says(failure, "oh no"));
 }
 
-TEST(LibraryDeathTest, AFailedAssertionPrintsTheSeed) {
+TEST(Library, AnAbortFailsTheRunAndPrintsTheSeed) {
   const auto body = [](Node&) { std::abort(); };
-  EXPECT_DEATH(Simulation("s").Servers(1, body).FirstFailure(1),
-               "WRINGER_SEED=1");
+  const std::string failure = Simulation("s").Servers(1, body).FirstFailure(1);
+  EXPECT_TRUE(Says(failure, "engine/crash"));
+  EXPECT_TRUE(Says(failure, "WRINGER_SEED=1"));
 }
 
 TEST(Library, FinalAssertionMustHoldBeforeTheDeadline) {
@@ -78,8 +112,7 @@ TEST(Library, FinalAssertionMustHoldBeforeTheDeadline) {
         .FirstFailure(3, kShort);
   };
   EXPECT_EQ(end(kSecond), "");
-  EXPECT_TRUE(
-      Says(end(5 * kSecond), "liveness/in-the-end: assertion failed: done"));
+  EXPECT_TRUE(Says(end(5 * kSecond), "liveness/in-the-end"));
 }
 
 TEST(Library, FailsIfNoRunSatisfiesASometimesAssertion) {
@@ -87,8 +120,8 @@ TEST(Library, FailsIfNoRunSatisfiesASometimesAssertion) {
     node.Always(true, "trivial");
     node.Sometimes(false, "rare");
   };
-  EXPECT_EQ(Simulation("s").Servers(1, body).FirstFailure(3, kShort),
-            "no run reached sometimes: rare");
+  EXPECT_TRUE(Says(Simulation("s").Servers(1, body).FirstFailure(3, kShort),
+                   "never true in 3 runs: rare"));
 }
 
 TEST(Library, TrueTimeIsMonotonicAcrossNodes) {
@@ -104,7 +137,7 @@ TEST(Library, TrueTimeIsMonotonicAcrossNodes) {
 TEST(Library, ASystemWithoutChecksDoesNotPass) {
   const auto idle = [](Node& node) { node.Receive(); };
   EXPECT_TRUE(Says(Simulation("s").Servers(1, idle).FirstFailure(3, kShort),
-                   "nothing was tested"));
+                   "INCONCLUSIVE"));
 }
 
 // Reads `value` from an echo server, and never writes.
@@ -188,7 +221,7 @@ TEST(Library, LatencyLimitsAreCheckedOnTheUnfuzzedScenario) {
                1, base + "expect.latency.max = '100ms'\n"
                          "faults.timeline = [{ do = 'crash', node = 'n1', "
                          "when.log = 'never', optional = true }]"),
-           "as written, nothing was tested"));
+           "(as written): 1 run tested nothing"));
 }
 
 // Clients that update one register in memory. Unless `is_atomic`, the others
@@ -253,8 +286,8 @@ TEST(Library, AClientThatWaitsForeverFailsLiveness) {
       std::string(kShort) +
       "faults.timeline = [{ id = 'c', at = '100ms', do = 'crash', node = 'n1', "
       "for = '100ms' }]";
-  EXPECT_TRUE(Says(Reader("", false).FirstFailure(1, crash),
-                   "liveness/unserved: no read succeeded"));
+  EXPECT_TRUE(
+      Says(Reader("", false).FirstFailure(1, crash), "liveness/unserved"));
 }
 
 TEST(Library, RejectsSettingsOfTheBuiltInDatabase) {
