@@ -238,7 +238,7 @@ TEST(WorkloadChecks, LogPollMaySkipOnlyTrimmedOffsets) {
              absl::StrCat("'msgs':{'k':[[9,3]]},'starts':{'k':", start, "}"))
         .Verdict();
   };
-  EXPECT_EQ(poll(6), "holds");
+  EXPECT_EQ(poll(6), "inconclusive");  // there is no final poll
   EXPECT_EQ(poll(5), "lost-ack");
 }
 
@@ -324,9 +324,10 @@ TEST(WorkloadChecks, PollMustReturnAContiguousRangeOfTheLog) {
     return Polled(Sends(), from, log).Verdict();
   };
   EXPECT_EQ(poll(0, "[[0,1],[5,2],[9,3]]"), "holds");
-  EXPECT_EQ(poll(0, "[[0,1]]"), "holds");
-  EXPECT_EQ(poll(1, "[[5,2]]"), "holds");
-  EXPECT_EQ(poll(0, "[]"), "not applicable");
+  // These are legal, but no final poll looks for the other messages.
+  EXPECT_EQ(poll(0, "[[0,1]]"), "inconclusive");
+  EXPECT_EQ(poll(1, "[[5,2]]"), "inconclusive");
+  EXPECT_EQ(poll(0, "[]"), "inconclusive");
   EXPECT_EQ(poll(0, "[[0,1],[9,3]]"), "lost-ack");
   EXPECT_EQ(poll(0, "[[0,3]]"), "offset-conflict");
   EXPECT_EQ(poll(5, "[[5,2],[6,2]]"), "duplicate-apply");
@@ -344,7 +345,7 @@ TEST(WorkloadChecks, DetectsConflictingReorderedAndSkippedOffsets) {
   EXPECT_EQ(Sends().Ask("send", "'key':'k','msg':5", "'offset':3").Verdict(),
             "reordered-writes");
   const auto listed = [](int offset) {
-    return Polled(Sends(), 0, "[[0,1]]")
+    return Polled(Sends(), 0, "[[0,1],[5,2],[9,3]]")
         .Ask("commit_offsets", "'offsets':{'k':0}", kAck)
         .Ask("list_committed_offsets", "'keys':['k']",
              absl::StrCat("'offsets':{'k':", offset, "}"))
@@ -497,6 +498,7 @@ TEST(WorkloadChecks, StaleReadsFailOnlyIfFreshReadsAreRequired) {
       .Ask("read", "", "'value':1");
   CallSequence log = Sends();
   log.Ask("poll", "'offsets':{'k':0},'to_end':true", "'msgs':{'k':[[0,1]]}");
+  log = Polled(log, 1, "[[5,2],[9,3]]");
   for (CallSequence* calls : {&set, &counter, &log}) {
     EXPECT_EQ(calls->Verdict(), "holds");
     calls->history.requirements().fresh_reads = true;

@@ -498,7 +498,7 @@ TEST(JepsenLog, ErrorsIncludeTheLineNumber) {
   EXPECT_EQ(error("INFO  jepsen.util - :client\t:ok\t:read\t1"),
             "line 1: the process is not a number");
   EXPECT_TRUE(absl::StrContains(error("INFO  jepsen.util - 0 :ok :cas false"),
-                                "use :fail"));
+                                "use :type :fail"));
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:steal\t1"),
             "line 1: :f :steal is not an operation of model cas-register");
   EXPECT_EQ(error("INFO  jepsen.util - 1\t:invoke\t:write\t[}"),

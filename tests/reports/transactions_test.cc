@@ -257,7 +257,10 @@ TEST(ImportedTransactions, ManyUnreadWritesDoNotHideWriteSkew) {
 
 TEST(ImportedTransactions, SearchDecidesIfTheDependencyGraphIsIncomplete) {
   const std::string text = Many(2100, "[:r x nil]") + Many(2100, "[:w x #]");
-  EXPECT_TRUE(Judge(text, /*lists=*/false).holds());
+  EXPECT_EQ(Judge(text, /*lists=*/false)
+                .levels[std::size_t(TxnLevel::kStrict)]
+                .status,
+            CheckStatus::kHolds);
   const std::string skew =
       Done("[:r y nil] [:w x 0]") + Done("[:r x nil] [:w y 0]");
   EXPECT_EQ(KindsOf(Judge(text + skew, false, TxnLevel::kSerializable)),
@@ -305,7 +308,7 @@ TEST(ImportedTransactions, ExhaustedSearchBudgetIsInconclusive) {
                                   EdnDialect::kEdn, /*lists=*/false);
   for (std::size_t i = 0; i < kTxnLevelCount; ++i) {
     const auto level = TxnLevel(i);
-    EXPECT_EQ(CheckForeignTxns(*history, level, /*budget=*/1)->status,
+    EXPECT_EQ(CheckForeignTxns(*history, level, /*budget=*/1)->levels[i].status,
               IsolationOf(level) <= TxnIsolation::kCausal
                   ? CheckStatus::kHolds
                   : CheckStatus::kInconclusive);
@@ -418,8 +421,10 @@ TEST(ImportedTransactions, CausalityIsTrackedThroughALongHistory) {
   const TxnLevel causal = *ParseTxnLevel("causal");
   // The lost update keeps a stronger level from deciding this one.
   text += Many(2, "[:r z nil] [:w z #]");
-  EXPECT_TRUE(
-      Judge(text + Done("[:r 1200 1] [:r x 1]"), false, causal).holds());
+  EXPECT_EQ(Judge(text + Done("[:r 1200 1] [:r x 1]"), false, causal)
+                .levels[std::size_t(causal)]
+                .status,
+            CheckStatus::kHolds);
   EXPECT_EQ(
       KindsOf(Judge(text + Done("[:r 1200 1] [:r x nil]"), false, causal)),
       "causality-violation");

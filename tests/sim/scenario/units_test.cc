@@ -76,8 +76,8 @@ TEST(Units, RejectsOverflowingNumbers) {
 }
 
 TEST(Units, RejectsMalformedInputWithHelpText) {
-  for (Slice text : {"", "s", ".5s", "5.s", "--5s", "5 s", "5sec", "5S", "1e3s",
-                     "5m", "5s5s", "0x5s"}) {
+  for (Slice text : {"", "s", ".5s", "5.s", "--5s", "5 5s", "5sec", "5S",
+                     "1e3s", "5m", "5s5s", "0x5s"}) {
     const InputError bad = Bad(text, Dimension::kDuration);
     EXPECT_FALSE(bad.ok()) << text;
     EXPECT_FALSE(bad.help.empty()) << text;
