@@ -137,7 +137,7 @@ std::string ShortStatistics(const RunReport& run, const Style& style) {
   const FaultCounts faults = CountFaults(run.faults);
   return absl::StrCat(
       "  run       ", ShortDuration(run.load_to_ns), " of load, ",
-      CountWithNoun(run.called, "operation"), ", ",
+      CountWithNoun(run.called_in_load, "operation"), ", ",
       faults.planned == 0 ? "no faults"
       : faults.effective == faults.planned
           ? CountWithNoun(faults.planned, "fault")

@@ -446,7 +446,8 @@ struct RunReport {
   std::int64_t load_to_ns = 0;  // clients were active until here
   std::int64_t end_ns = 0;
   std::int64_t real_ns = 0;  // 0: not shown, because it differs from run to run
-  std::uint64_t called = 0;  // operations
+  std::uint64_t called_in_load = 0;  // operations
+  std::uint64_t called = 0;          // in all phases
   std::uint64_t answered = 0;
   std::uint64_t failed = 0;
   std::uint64_t unknown = 0;

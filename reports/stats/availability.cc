@@ -154,7 +154,9 @@ std::uint32_t Tally::OkPerMillion() const {
 ServiceAvailability::ServiceAvailability(std::vector<ClientCall> calls,
                                          const LoadSpan& load,
                                          const std::vector<FaultWindow>& faults)
-    : calls_(std::move(calls)), outage_threshold_(kMinOutageThreshold) {
+    : calls_(std::move(calls)),
+      outage_threshold_(kMinOutageThreshold),
+      timeout_ns_(load.timeout_ns) {
   SortBy(calls_, [](const ClientCall& call) {
     return std::tuple(call.call_ns, call.return_ns, call.outcome);
   });
@@ -171,11 +173,34 @@ ServiceAvailability::ServiceAvailability(std::vector<ClientCall> calls,
   ok_prefix_sums_.reserve(calls_.size() + 1);
   ok_prefix_sums_.push_back(0);
   for (const ClientCall& call : calls_) {
-    ok_prefix_sums_.push_back(ok_prefix_sums_.back() +
-                              (call.outcome == Outcome::kOk));
+    ok_prefix_sums_.push_back(ok_prefix_sums_.back() + IsServed(call));
   }
   FindOutages(calls_);
+  FindDowntime({});
   FindUnservedClients();
+}
+
+bool ServiceAvailability::IsServed(const ClientCall& call) const {
+  return call.outcome == Outcome::kOk &&
+         call.return_ns - call.call_ns <= timeout_ns_;
+}
+
+// The downtime of an outage lasts from its first unserved call to its last.
+void ServiceAvailability::FindDowntime(std::vector<Interval> unserved) {
+  for (const ClientCall& call : calls_) {
+    if (!IsServed(call)) unserved.push_back({call.call_ns, call.return_ns});
+  }
+  unserved = MergeIntervals(std::move(unserved));
+  downtime_ = {};
+  for (const Interval& outage : outages_.all) {
+    const auto first = absl::c_partition_point(
+        unserved, [&](const Interval& t) { return t.to_ns <= outage.from_ns; });
+    const auto end = absl::c_partition_point(
+        unserved, [&](const Interval& t) { return t.from_ns < outage.to_ns; });
+    if (first >= end) continue;
+    downtime_.Append({std::max(outage.from_ns, first->from_ns),
+                      std::min(outage.to_ns, (end - 1)->to_ns)});
+  }
 }
 
 // A client is unserved from a bad call until its last bad call has returned.
@@ -191,8 +216,7 @@ void ServiceAvailability::FindUnservedClients() {
   };
   for (const ClientCall& call : calls_) {
     std::optional<Interval>& time = unserved[call.client];
-    if (call.outcome == Outcome::kOk &&
-        call.return_ns - call.call_ns < 10 * outage_threshold_) {
+    if (IsServed(call)) {
       end(time, call.call_ns);
       continue;
     }
@@ -220,21 +244,29 @@ std::int64_t ServiceAvailability::ClientUnservedUntil(std::int64_t ns) const {
 
 void ServiceAvailability::AddOutagesOf(const ServiceAvailability& reads) {
   std::vector<ClientCall> waits;
+  std::vector<Interval> blocked;  // clients waited for unserved reads
   for (const Interval& outage : reads.outages()) {
     const std::int64_t from = std::max(outage.from_ns, load_interval_.from_ns);
     const std::int64_t to = std::min(outage.to_ns, load_interval_.to_ns);
-    const std::int64_t known = OutageTimeUntil(to) - OutageTimeUntil(from);
+    const std::int64_t known = outages_.LengthIn({from, to});
     if (to - from - known <= outage_threshold_) continue;
     // Ignore writes that succeeded in the last `outage_threshold_` of the
     // outage: after a recovery, a write may be answered before the first read.
     const std::int64_t until = to - outage_threshold_;
     auto call = absl::c_partition_point(
         calls_, [from](const ClientCall& one) { return one.call_ns < from; });
+    bool answered = false;
     bool served = false;
     for (; call != calls_.end() && call->call_ns < until; ++call) {
-      served |= call->outcome == Outcome::kOk && call->return_ns < until;
+      answered |= call->outcome == Outcome::kOk && call->return_ns < until;
+      served |= IsServed(*call);
     }
-    if (served) continue;
+    if (answered) continue;
+    const auto down = absl::c_partition_point(
+        reads.downtime_.all,
+        [&](const Interval& t) { return t.from_ns < outage.from_ns; });
+    if (!served && down != reads.downtime_.all.end() && down->from_ns < to)
+      blocked.push_back(*down);
     // The wait ends with the outage of reads if the next write is served.
     const bool resumes = call != calls_.end() && call->call_ns >= to &&
                          call->outcome == Outcome::kOk &&
@@ -244,9 +276,9 @@ void ServiceAvailability::AddOutagesOf(const ServiceAvailability& reads) {
   if (waits.empty()) return;
   waits.insert(waits.end(), calls_.begin(), calls_.end());
   SortBy(waits, &ClientCall::call_ns);
-  outages_.clear();
-  outage_prefix_sums_.clear();
+  outages_ = {};
   FindOutages(waits);
+  FindDowntime(std::move(blocked));
 }
 
 // Takes the intervals in which at least one client waited, and splits them at
@@ -295,21 +327,21 @@ void ServiceAvailability::FindOutages(const std::vector<ClientCall>& calls) {
 
 void ServiceAvailability::RecordWait(const Interval& wait) {
   if (wait.length() > longest_wait_.length()) longest_wait_ = wait;
-  if (wait.length() <= outage_threshold_) return;
-  outage_prefix_sums_.push_back(
-      outages_.empty() ? 0
-                       : outage_prefix_sums_.back() + outages_.back().length());
-  outages_.push_back(wait);
+  if (wait.length() > outage_threshold_) outages_.Append(wait);
 }
 
-std::int64_t ServiceAvailability::OutageTimeUntil(std::int64_t ns) const {
+void ServiceAvailability::Periods::Append(const Interval& time) {
+  prefix_sums.push_back(all.empty() ? 0
+                                    : prefix_sums.back() + all.back().length());
+  all.push_back(time);
+}
+
+std::int64_t ServiceAvailability::Periods::LengthBefore(std::int64_t ns) const {
   const auto next = absl::c_partition_point(
-      outages_, [ns](const Interval& o) { return o.from_ns < ns; });
-  if (next == outages_.begin()) return 0;
-  const auto last = static_cast<std::size_t>(next - outages_.begin()) - 1;
-  const Interval& outage = outages_[last];
-  return outage_prefix_sums_[last] + std::min(ns, outage.to_ns) -
-         outage.from_ns;
+      all, [ns](const Interval& one) { return one.from_ns < ns; });
+  if (next == all.begin()) return 0;
+  const auto last = static_cast<std::size_t>(next - all.begin()) - 1;
+  return prefix_sums[last] + std::min(ns, all[last].to_ns) - all[last].from_ns;
 }
 
 Tally ServiceAvailability::CountCalls(const Interval& interval) const {
@@ -337,8 +369,7 @@ Tally ServiceAvailability::CountPendingCalls(const Interval& interval) const {
 
 std::uint32_t ServiceAvailability::TimeServedPpm(
     const Interval& interval) const {
-  return ServedPpm(interval, OutageTimeUntil(interval.to_ns) -
-                                 OutageTimeUntil(interval.from_ns));
+  return ServedPpm(interval, downtime_.LengthIn(interval));
 }
 
 std::optional<std::uint32_t> ServiceAvailability::AvailabilityPpm(
@@ -355,7 +386,7 @@ std::optional<std::uint32_t> ServiceAvailability::AvailabilityPpm(
 }
 
 // Only a few windows need testing: the worst one begins or ends at the edge of
-// an outage, of a client's wait, of a series of failed operations, of a fault,
+// downtime, of a client's wait, of a series of failed operations, of a fault,
 // or of the load.
 std::optional<ServiceAvailability::Window> ServiceAvailability::WorstWindow(
     std::int64_t length, const std::vector<Interval>& without,
@@ -381,13 +412,13 @@ std::optional<ServiceAvailability::Window> ServiceAvailability::WorstWindow(
   for (const Interval& time : without) {
     look_around(std::min(time.to_ns, load_interval_.to_ns) + 1, time.from_ns);
   }
-  for (const Interval& outage : outages_) {
-    look_around(outage.from_ns, outage.to_ns);
+  for (const Interval& down : downtime_.all) {
+    look_around(down.from_ns, down.to_ns);
   }
   for (const Step& step : unserved_steps_) look_around(step.ns, step.ns);
   for (std::size_t i = 0; i < calls_.size(); ++i) {
     const auto failed = [this](std::size_t at) {
-      return at < calls_.size() && calls_[at].outcome != Outcome::kOk;
+      return at < calls_.size() && !IsServed(calls_[at]);
     };
     if (!failed(i)) continue;
     if (i == 0 || !failed(i - 1)) look(calls_[i].call_ns);

@@ -3,26 +3,28 @@
 //
 //   for (const StreamAvailability& one : MeasureAvailability(history, load)) {
 //     one.service.longest_wait().length();    // the worst outage
-//     one.service.TimeServedPpm(load);           // share of the time
-//     one.service.Available(load);            // share of time or operations
+//     one.service.AvailabilityPpm(load);
 //   }
+//
+// A call is *served* if it succeeds within the clients' timeout. Availability
+// is the share of served calls, or the share of time without downtime if that
+// is lower. Only a call that is not served causes downtime, so slow calls lower
+// no availability.
+//
+// Time counts because a client that waits for a response sends no other
+// request: in ten seconds without writes, perhaps only eight operations fail.
+// A client has downtime during its unserved calls. All clients have downtime
+// while such calls go on during an outage.
+//
+// An outage is an interval longer than ServiceAvailability::outage_threshold()
+// in which clients waited and none got a successful response, however their
+// calls end. A successful response ends an outage, but the next outage may
+// begin at the same moment. The usual pauses between failing calls do not end
+// it.
 //
 // Reads and writes are measured separately, for each group of replicas. So a
 // cluster is not available if it answers reads but no writes, or if it serves
 // only half of its keys.
-//
-// A client that waits for a response sends no other request. So the share of
-// answered operations can miss an outage: in ten seconds without writes,
-// perhaps only eight operations fail. For this reason time is measured as well.
-// An outage is an interval longer than ServiceAvailability::outage_threshold()
-// in which clients waited and none got a successful response. A successful
-// response ends an outage, but the next outage may begin at the same moment.
-// The usual pauses between failing calls do not end it.
-//
-// For the same reason, both shares can miss that some clients are cut off while
-// the others are served. So the time of each client is measured too. A client
-// is not served during calls that fail, or that take ten times
-// outage_threshold().
 //
 // If all clients wait for reads, no write is pending. So an outage of the reads
 // also counts for the writes of the group, unless a write succeeded in it. An
@@ -56,6 +58,8 @@ bool OverlapsAny(const std::vector<Interval>& times, const Interval& interval);
 struct LoadSpan {
   std::int64_t from = 0;
   std::int64_t to = kNeverNs;
+  // For availability: a call that takes longer is not served.
+  std::int64_t timeout_ns = kNeverNs;
   bool Contains(std::int64_t call_ns) const {
     return call_ns >= from && call_ns < to;
   }
@@ -90,7 +94,7 @@ class ServiceAvailability {
 
   // The intervals longer than outage_threshold() in which clients waited or
   // were refused, and none was answered ok. Sorted by time.
-  const std::vector<Interval>& outages() const { return outages_; }
+  const std::vector<Interval>& outages() const { return outages_.all; }
   // The longest interval in which clients waited and none was answered ok, even
   // if it is too short to count as an outage.
   const Interval& longest_wait() const { return longest_wait_; }
@@ -103,23 +107,22 @@ class ServiceAvailability {
   // The interval from the first call to the end of the load.
   const Interval& load_interval() const { return load_interval_; }
 
-  // Operations called in the interval.
+  // Operations called in the interval. Tally::ok counts the served ones.
   Tally CountCalls(const Interval& interval) const;
   // Counts the operations that were pending in the interval. Tally::ok counts
   // those that were answered ok in the interval.
   Tally CountPendingCalls(const Interval& interval) const;
-  // Share of the time outside outages.
+  // Share of the time outside the downtime that all clients share.
   std::uint32_t TimeServedPpm(const Interval& interval) const;
-  // The minimum of the share of operations answered ok, the share of time
-  // served and, if `by_client`, the share of the clients' time. Nullopt if no
-  // client called or waited.
+  // The availability. Unless `by_client`, the downtime of single clients does
+  // not count. Nullopt if there was no call and no downtime.
   std::optional<std::uint32_t> AvailabilityPpm(const Interval& interval,
                                                bool by_client = true) const;
   // Worst returns the time window of `length` with the lowest availability
   // during the load. The window may begin at any time, but must not overlap an
   // interval of `without` (disjoint, sorted). A `length` longer than
   // load_interval() is reduced to it. Returns nullopt if no such window had a
-  // call or an outage.
+  // call or downtime.
   struct Window {
     std::int64_t from_ns = 0;
     std::uint32_t availability_ppm = 0;
@@ -129,9 +132,23 @@ class ServiceAvailability {
                                     bool by_client = true) const;
 
  private:
+  // Disjoint intervals, sorted by time.
+  struct Periods {
+    std::vector<Interval> all;
+    std::vector<std::int64_t> prefix_sums;  // length of the first n
+
+    void Append(const Interval& time);
+    std::int64_t LengthBefore(std::int64_t ns) const;
+    std::int64_t LengthIn(const Interval& time) const {
+      return LengthBefore(time.to_ns) - LengthBefore(time.from_ns);
+    }
+  };
+
+  bool IsServed(const ClientCall& call) const;
   void FindOutages(const std::vector<ClientCall>& calls);
   void RecordWait(const Interval& wait);
-  std::int64_t OutageTimeUntil(std::int64_t ns) const;
+  // `unserved` counts in addition to the times of the unserved calls.
+  void FindDowntime(std::vector<Interval> unserved);
   void FindUnservedClients();
   // The time before `ns` in which a client was not served, on average.
   std::int64_t ClientUnservedUntil(std::int64_t ns) const;
@@ -147,14 +164,14 @@ class ServiceAvailability {
   std::int64_t client_count_ = 0;
 
   std::vector<ClientCall> calls_;  // sorted by call time
-  // Successes among the first n calls.
+  // Served calls among the first n calls.
   std::vector<std::uint32_t> ok_prefix_sums_;
-  std::vector<Interval> outages_;
-  // Length of the first n outages.
-  std::vector<std::int64_t> outage_prefix_sums_;
+  Periods outages_;
+  Periods downtime_;  // of all clients; at most one part of each outage
   Interval longest_wait_;
   Interval load_interval_;
   std::int64_t outage_threshold_ = 0;
+  std::int64_t timeout_ns_ = kNeverNs;
 };
 
 struct StreamAvailability {

@@ -139,10 +139,8 @@ settings::InputError FindSinglePointOfFailure(const Scenario& scenario,
 Slice LowerBoundPrefix(const RunResult& result, bool reads) {
   const Streams load(result);
   const LongestOutage longest = *LongestOutageOf(result, load, reads);
-  const Nanos seen_until =
-      std::max(load.end(), result.liveness.clients_stopped_at);
   const Nanos margin = load.all()[longest.stream].service.outage_threshold();
-  return longest.time.to_ns >= seen_until ||
+  return (longest.ongoing && longest.time.to_ns + margin >= load.end()) ||
                  longest.longest_blocked_time > longest.time.length() + margin
              ? "at least "
              : "";
@@ -171,6 +169,27 @@ void AddLongestOutage(const RunResult& result, reports::RunReport* report) {
   if (first != nullptr) report->verdict_lines.push_back(std::move(line));
 }
 
+// Faults without a duration outlast the load, to test that the system serves
+// under them. The figures do not cover that phase.
+void AddPhaseAfterLoad(const RunResult& result, reports::RunReport* report) {
+  Nanos until = result.load_ended;
+  for (const LedgerEntry& entry : result.ledger.entries()) {
+    if (entry.verdict() == FaultVerdict::kEffective && !entry.fault.duration &&
+        !entry.instantaneous) {
+      until =
+          std::max(until, std::min(entry.ended_at, result.liveness.healed_at));
+    }
+  }
+  if (until == result.load_ended) return;
+  report->verdict_lines.push_back(
+      {LineSign::kNeutral, "after the load",
+       absl::StrCat("faults without `for` lasted until ",
+                    reports::ShortDuration(until),
+                    "; figures and limits end at ",
+                    reports::ShortDuration(result.load_ended)),
+       ""});
+}
+
 }  // namespace
 
 void FillOutages(const RunResult& result, reports::RunReport* report) {
@@ -187,12 +206,8 @@ void FillOutages(const RunResult& result, reports::RunReport* report) {
   }
   if (all.empty()) return;
   for (const reports::StreamAvailability& stream : load.all()) {
-    for (const Interval& time : stream.service.outages()) {
-      // The end of the load says nothing about its length.
-      if (time.to_ns < load.end() ||
-          result.liveness.clients_stopped_at <= load.end())
-        all.push_back(ReportOutageOf(load, stream, time));
-    }
+    for (const Interval& time : stream.service.outages())
+      all.push_back(ReportOutageOf(load, stream, time));
   }
   reports::StableSortBy(all, [](const auto& one) { return -one.length_ns(); });
   std::vector<ReportOutage>& kept = report->outages;
@@ -209,12 +224,13 @@ void FillOutages(const RunResult& result, reports::RunReport* report) {
 
 void AddOutageLines(const JudgedRun& run, reports::RunReport* report) {
   AddLongestOutage(run.result, report);
+  AddPhaseAfterLoad(run.result, report);
   // The explanation of an outage has these facts already.
   const Violation* const principal = run.verdict.principal_violation();
   const auto kind = principal && UnservedTimeOf(run.result, *principal)
                         ? VerdictLine::kDetail
                         : VerdictLine::kPlain;
-  if (const Errors errors(run, {-kNever, kNever},
+  if (const Errors errors(run, {0, run.result.load_ended},
                           run.scenario.workload.clients);
       errors.any()) {
     report->verdict_lines.push_back(

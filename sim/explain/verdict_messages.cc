@@ -18,6 +18,7 @@
 #include "sim/explain/remarks.h"
 #include "sim/explain/service_level_messages.h"
 #include "sim/scenario/rules/guarantees.h"
+#include "sim/verdict/evidence.h"
 #include "sim/verdict/expectations.h"
 #include "sim/verdict/safety_rules.h"
 
@@ -64,6 +65,14 @@ std::string MissedStepText(const JudgedRun& run, const FaultSpec& step) {
                       "\" did not happen: ", WhyMissed(run.result, step));
 }
 
+std::string FailedLoadText(const RunResult& result) {
+  const std::uint64_t called = CountLoad(result).called();
+  if (called == 0) return "no client made a request during the load";
+  return absl::StrCat("0 of ", reports::CountText(called),
+                      called == 1 ? " operation" : " operations",
+                      " succeeded during the load");
+}
+
 VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
   switch (result.rule) {
     case Rule::kWithinLimits:
@@ -75,8 +84,7 @@ VerdictLine ValidityLine(const JudgedRun& run, const RuleResult& result) {
                              ShortDuration(run.scenario.run.limits.wall),
                              " of real time (run.limits.wall)"));
     case Rule::kHasLoad:
-      return InconclusiveLine("workload",
-                              "no client made a request during the load");
+      return InconclusiveLine("workload", FailedLoadText(run.result));
     case Rule::kStepsHappen:
       return InconclusiveLine("timeline",
                               MissedStepText(run, *result.Get<FaultSpec>()));

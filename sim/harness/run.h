@@ -117,7 +117,8 @@ struct RunResult {
   // the history, the ledger and the findings count from the end of the preload.
   Nanos load_began = 0;
   Nanos load_ended = 0;
-  Nanos ended_at = 0;  // simulated time since the boot
+  Nanos ended_at = 0;             // simulated time since the boot
+  Nanos client_timeout = kNever;  // workload.timeout
   // How long the replicas needed to become equal after the clients stopped, or
   // after a late write. Unset: they were never equal while the clients were
   // idle.

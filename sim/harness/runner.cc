@@ -209,6 +209,7 @@ std::vector<Outage> Runner::suspected_outages() const {
 absl::Status Runner::Deploy() {
   UseNodeNames(scenario_);
   result_.seed = options_.seed;
+  result_.client_timeout = scenario_.workload.timeout;
   world_.set_replay_line(options_.replay_line);
   world_.set_on_check_failed(options_.on_check_failed,
                              options_.on_check_failed_object);

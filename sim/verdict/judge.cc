@@ -90,9 +90,12 @@ class RunJudge {
     JudgeFinalReads();
     // A scenario that expects a violation fails if that does not appear.
     if (expect_.violation) return;
-    const std::uint64_t asked = CountLoad(result_).called();
-    if (asked == 0 && result_.invariants.empty() && NeedsLoad())
+    const LoadCounts load = CountLoad(result_);
+    if (load.called() == 0 && result_.invariants.empty() && NeedsLoad())
       Undecided(Rule::kHasLoad);
+    // A fix may rightly refuse the few operations of a shrunk regression.
+    if (load.called() > 0 && load.ok() == 0 && !scenario_.regression)
+      Untested(Rule::kHasLoad);
     // A planted bug whose line never ran changed nothing.
     for (const auto& [mutant, reached] : result_.mutants) {
       if (reached == 0) Untested(Rule::kBugsAreReached, mutant);

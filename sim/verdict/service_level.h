@@ -88,9 +88,8 @@ std::vector<reports::Interval> FaultFreeIntervals(
 //
 // A "window" is any time interval of the length `worst_window` during the load.
 //
-//   availability  In every window, each group answers at least the share `min`
-//                 of its reads. It also serves reads for at least this share
-//                 of the time. The same holds for writes. See
+//   availability  In every window, the reads and the writes of each group have
+//                 at least the availability `min`. See
 //                 reports/stats/availability.h.
 //   write-outage  No wait for a successful write is longer than the limit. The
 //   read-outage   same for reads. An outage that only the end of the load ends

@@ -21,7 +21,8 @@ bool HasPlainRequests(const RunResult& result) {
 
 Streams::Streams(const RunResult& result, Nanos end)
     : end_(end), has_plain_requests_(HasPlainRequests(result)) {
-  const reports::LoadSpan load{.from = 0, .to = end};
+  const reports::LoadSpan load{
+      .from = 0, .to = end, .timeout_ns = result.client_timeout};
   if (result.membership_history.empty()) {  // there is only one group
     all_ = reports::MeasureAvailability(result.history, load);
     return;
@@ -211,6 +212,16 @@ Nanos LongestTimeWithoutSuccess(const std::vector<StreamCall>& calls,
   return longest;
 }
 
+bool HasOutageAt(const reports::ServiceAvailability& service, Nanos at) {
+  return absl::c_any_of(service.outages(), [&](const reports::Interval& time) {
+    // A client that was refused may pause before its next call. Unless an
+    // operation succeeds, the outage continues during this pause.
+    const bool paused = time.to_ns + service.outage_threshold() >= at &&
+                        service.CountPendingCalls({time.to_ns, at}).ok == 0;
+    return time.from_ns < at && (time.to_ns >= at || paused);
+  });
+}
+
 std::vector<reports::Interval> OutagesOfKind(const Streams& streams,
                                              bool reads) {
   std::vector<reports::Interval> outages;
@@ -271,7 +282,7 @@ std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
     if (stream.is_read_stream != reads) continue;
     if (!longest) longest.emplace();
     consider(stream.service.longest_wait(), i);
-    longest->ongoing |= OutageUntil(stream.service, streams.end()).has_value();
+    longest->ongoing |= HasOutageAt(stream.service, streams.end());
     for (const auto& outage : JoinedOutages(result, streams, stream))
       consider(outage, i);
     if (other_outages.empty()) continue;
@@ -280,42 +291,7 @@ std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
                  LongestTimeWithoutSuccess(CallsOf(result, streams, stream),
                                            other_outages));
   }
-  if (!longest || result.liveness.clients_stopped_at <= streams.end())
-    return longest;
-  // Clients go on for a while if the load ends during an outage.
-  const Streams seen(result, result.liveness.clients_stopped_at);
-  if (seen.all().size() != streams.all().size()) return longest;
-  // While all clients wait for writes, they meet an outage of reads only later.
-  Nanos end = streams.end();
-  for (const reports::StreamAvailability& stream : seen.all()) {
-    if (!reads || stream.is_read_stream) continue;
-    for (const reports::Interval& outage : stream.service.outages()) {
-      if (outage.from_ns + stream.service.outage_threshold() < streams.end())
-        end = std::max(end, outage.to_ns);
-    }
-  }
-  for (std::size_t i = 0; i < seen.all().size(); ++i) {
-    if (seen.all()[i].is_read_stream != reads) continue;
-    for (const reports::Interval& outage :
-         JoinedOutages(result, seen, seen.all()[i])) {
-      if (outage.from_ns < end) consider(outage, i);
-    }
-  }
   return longest;
-}
-
-std::optional<reports::Interval> OutageUntil(
-    const reports::ServiceAvailability& service, Nanos at) {
-  for (const reports::Interval& outage : service.outages()) {
-    // A client that was refused may pause before its next call. Unless an
-    // operation succeeds, the outage continues during this pause.
-    const bool paused = outage.to_ns + service.outage_threshold() >= at &&
-                        service.CountPendingCalls({outage.to_ns, at}).ok == 0;
-    if (outage.from_ns < at && (outage.to_ns >= at || paused)) {
-      return reports::Interval{outage.from_ns, at};
-    }
-  }
-  return std::nullopt;
 }
 
 }  // namespace wringer::sim

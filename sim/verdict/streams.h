@@ -83,7 +83,8 @@ struct PlannedLoad {
 };
 PlannedLoad PlannedLoadOf(const WorkloadSpec& workload, Nanos end);
 
-// The longest wait for a successful write, or read, that began during the load.
+// The longest wait for a successful write, or read, during the load. Like all
+// figures, it ends with the load, even if clients and faults go on.
 struct LongestOutage {
   reports::Interval time;
   std::size_t stream = 0;  // in Streams::all()
@@ -99,10 +100,6 @@ struct LongestOutage {
 std::optional<LongestOutage> LongestOutageOf(const RunResult& result,
                                              const Streams& streams, bool reads,
                                              Nanos from = 0);
-
-// The outage that lasts until `at`, cut off at that time.
-std::optional<reports::Interval> OutageUntil(
-    const reports::ServiceAvailability& service, Nanos at);
 
 }  // namespace wringer::sim
 

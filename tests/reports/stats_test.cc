@@ -98,7 +98,8 @@ TEST(Availability, OneResponsePerSecondDoesNotHideAnOutage) {
     if (!stands_still) s.Put("k", t, t + 1);
   }
   s.history.Seal();
-  const ServiceAvailability writes = Served(s.history, false);
+  const ServiceAvailability writes =
+      Served(s.history, false, {.timeout_ns = 900 * kMilli});
   EXPECT_EQ(writes.outages().size(), 5u);
   const auto worst = writes.WorstWindow(5000 * kMilli, {});
   ASSERT_TRUE(worst);
@@ -114,12 +115,39 @@ TEST(Availability, HungWriteCountsAsWriteDowntime) {
   s.Put("k", 500, 8500);
   for (std::uint64_t t = 0; t < 100; ++t) s.Get("k", 0, t * 100, t * 100 + 1);
   s.history.Seal();
-  EXPECT_EQ(
-      Served(s.history, true).WorstWindow(5000 * kMilli, {})->availability_ppm,
-      1000000u);
-  EXPECT_EQ(
-      Served(s.history, false).WorstWindow(5000 * kMilli, {})->availability_ppm,
-      0u);
+  const auto worst = [&](bool reads) {
+    return Served(s.history, reads, {.timeout_ns = 1000 * kMilli})
+        .WorstWindow(5000 * kMilli, {})
+        ->availability_ppm;
+  };
+  EXPECT_EQ(worst(/*reads=*/true), 1000000u);
+  EXPECT_EQ(worst(/*reads=*/false), 0u);
+}
+
+// Random writes of four clients, with stalls of up to 1 s. Half of the
+// histories also have reads that fail.
+TEST(Availability, IsCompleteExactlyIfEveryCallSucceedsInTime) {
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    std::mt19937_64 rng(seed);
+    HistoryBuilder s;
+    std::uint64_t slowest = 0;
+    for (std::uint64_t i = 0, t = 0; i < 100; ++i) {
+      const std::uint64_t wait = 1 + rng() % (rng() % 10 == 0 ? 1000 : 5);
+      s[s.Put("k", t, t + wait)].client = std::uint32_t(1 + rng() % 4);
+      if (seed % 2 == 0) s[s.Get("k", 0, t, t + 1)].outcome = Outcome::kFail;
+      slowest = std::max(slowest, wait);
+      t += seed % 2 == 0 ? 1 + rng() % 40 : wait + rng() % 100;
+    }
+    s.history.Seal();
+    const auto worst = [&](std::uint64_t timeout) {
+      return Served(s.history, false,
+                    {.timeout_ns = std::int64_t(timeout) * kMilli})
+          .WorstWindow(500 * kMilli, {})
+          ->availability_ppm;
+    };
+    EXPECT_EQ(worst(slowest), 1000000u) << seed;
+    EXPECT_LT(worst(slowest - 1), 1000000u) << seed;
+  }
 }
 
 TEST(Availability, ReadOutageThatBlocksAllClientsIsAlsoAWriteOutage) {
@@ -134,6 +162,11 @@ TEST(Availability, ReadOutageThatBlocksAllClientsIsAlsoAWriteOutage) {
   EXPECT_EQ(writes.longest_wait().from_ns, 101 * kMilli);
   EXPECT_EQ(writes.longest_wait().to_ns, 602 * kMilli);
   EXPECT_EQ(writes.CountCalls({0, 1000 * kMilli}).all, 12u);
+  // It is downtime only if the read took too long.
+  EXPECT_EQ(writes.TimeServedPpm({200 * kMilli, 600 * kMilli}), 1000000u);
+  EXPECT_EQ(Served(s.history, false, {.timeout_ns = 500 * kMilli})
+                .TimeServedPpm({200 * kMilli, 600 * kMilli}),
+            0u);
   // One write that succeeds shows that only the reads had an outage.
   s.Put("k", 110, 112);
   EXPECT_TRUE(Served(s.history, false).outages().empty());

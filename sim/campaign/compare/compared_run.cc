@@ -338,13 +338,7 @@ void MeasureOutages(const RunResult& result, Nanos clients_end,
   if (const auto writes =
           LongestOutageOf(result, streams, /*reads=*/false, steady_from)) {
     run->values[std::size_t(Measure::kWriteOutage)] = writes->time.length();
-  }
-  // Clients go on for a while if the load ends during an outage.
-  const Streams seen(result,
-                     std::max(result.load_ended, result.liveness.healed_at));
-  for (const reports::StreamAvailability& stream : seen.all()) {
-    run->ends_in_outage |=
-        !stream.is_read_stream && OutageUntil(stream.service, seen.end());
+    run->ends_in_outage = writes->ongoing;
   }
 }
 

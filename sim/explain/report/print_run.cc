@@ -24,6 +24,7 @@
 #include "sim/scenario/names.h"
 #include "sim/scenario/rules/guarantees.h"
 #include "sim/triage/signature.h"
+#include "sim/verdict/evidence.h"
 #include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
@@ -69,6 +70,7 @@ void FillRunStatistics(const RunToReport& run, reports::RunReport* report) {
   report->clients = static_cast<std::uint32_t>(run.scenario.workload.clients);
   report->end_ns = r.ended_at - r.load_began;
   report->real_ns = run.real_ns;
+  report->called_in_load = CountLoad(r).called();
   report->called = ops.called;
   report->answered = ops.ok;
   report->failed = ops.failed;

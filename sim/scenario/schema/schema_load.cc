@@ -99,8 +99,8 @@ const Table& LevelsTable() {
 const Table& AvailabilityTable() {
   using S = AvailabilitySpec;
   static const Table kTable = InlineTable<S>(
-      "Required share of the time, and of the operations, with successful "
-      "responses.",
+      "Required share of the operations, and of the time, with successful "
+      "responses within workload.timeout.",
       {Value<OptionalCodec<ShareCodec>, &S::min>("min", "min success rate",
                                                  "\"99%\""),
        Value<OptionalCodec<DurationCodec>, &S::window>(

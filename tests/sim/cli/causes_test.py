@@ -71,7 +71,7 @@ seed = 1
 run.length = "2s"
 cluster.nodes = 1
 replication.model = "single"
-workload = {{ clients = 2, pace = "closed 10ms" }}
+workload = {{ clients = 2, pace = "closed 10ms", timeout = "50ms" }}
 faults.timeline = [{pauses}]
 expect.availability.min = "99%"
 """)
