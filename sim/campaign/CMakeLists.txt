@@ -26,6 +26,7 @@ wringer_library(
 wringer_library(
   sim_sweep
   SOURCES
+    report/left_out_messages.cc
     report/sweep_formats.cc
     report/sweep_functions.cc
     report/sweep_messages.cc
@@ -38,6 +39,7 @@ wringer_library(
     sweep/generated_run.cc
     sweep/host.cc
     sweep/kept_failures.cc
+    sweep/left_out_faults.cc
     sweep/probes.cc
     sweep/sweep.cc
     sweep/sweep_outcome.cc

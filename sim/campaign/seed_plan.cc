@@ -51,8 +51,13 @@ std::optional<PlannedRun> SeedPlan::At(std::uint64_t n) const {
   const std::uint64_t behind = n - pinned_runs_.size();
   const std::uint64_t step = behind / unpinned_scenarios_.size();
   if (last_seed_ && step > *last_seed_ - first_seed_) return std::nullopt;
-  return PlannedRun{unpinned_scenarios_[behind % unpinned_scenarios_.size()],
-                    first_seed_ + step};
+  PlannedRun run{unpinned_scenarios_[behind % unpinned_scenarios_.size()],
+                 first_seed_ + step};
+  const PlannedScenario& planned = scenarios_[run.scenario];
+  const std::optional<std::uint64_t>& own = planned.scenario.seed;
+  if (!planned.unfuzzed_path.empty() && own && (step == 0 || run.seed == own))
+    run.seed = step == 0 ? *own : first_seed_;
+  return run;
 }
 
 std::optional<std::uint64_t> SeedPlan::size() const {

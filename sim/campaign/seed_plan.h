@@ -5,7 +5,8 @@
 // 1. Each scenario that has a fixed seed (`pinned_seed`), once.
 // 2. The probes (sim/harness/nemesis/sites.h) below the first seed.
 // 3. All other scenarios with the first seed, then with the second seed, and so
-//    on. So even a short campaign runs each of them.
+//    on. So even a short campaign runs each of them. If fuzzing takes a file as
+//    it is written, the file's own seed changes places with the first seed.
 #ifndef WR_SIM_CAMPAIGN_SEED_PLAN_H_
 #define WR_SIM_CAMPAIGN_SEED_PLAN_H_
 
@@ -28,8 +29,8 @@ struct PlannedScenario {
   std::string identity;  // see IdentityOf
   // If set, the scenario runs once, with this seed.
   std::optional<std::uint64_t> pinned_seed;
-  // Set for the one run in which fuzzing takes a file as it is written: the
-  // path of that file. `path` is then only a name.
+  // Set for the runs in which fuzzing takes a file as it is written: the path
+  // of that file. `path` is then only a name.
   std::string unfuzzed_path{};
   // Set for a kept failure, which is never fuzzed: the scenarios of the sweep
   // that it belongs to.

@@ -10,6 +10,7 @@
 #include "reports/render/annotations.h"
 #include "reports/render/bug_report.h"
 #include "reports/render/junit.h"
+#include "sim/campaign/report/left_out_messages.h"
 #include "sim/campaign/report/sweep_functions.h"
 #include "sim/campaign/report/sweep_messages.h"
 #include "sim/campaign/report/sweep_properties.h"
@@ -99,6 +100,7 @@ void WriteEnvironment(const SweepOutcome& o, JsonWriter* json) {
 }
 
 void WriteCoverage(const SweepOutcome& o, JsonWriter* json) {
+  WriteLeftOutFaults(o, json);
   json->Key("faults").Object();
   for (const auto& [kind, n] : o.tally->faults) {
     json->Key(kind).Object().Field("planned", n.planned);
@@ -314,6 +316,7 @@ std::string SweepMarkdown(const SweepOutcome& o) {
   AddParagraphs("Warning", SweepWarnings(o), &text);
   AddParagraphs("Known", KnownFailures(o), &text);
   AddParagraphs("Permitted", PermittedViolations(o, /*all=*/false), &text);
+  AddParagraphs("Faults left out", LeftOutLines(o), &text);
   AddParagraphs("Note", SweepNotes(o), &text);
   const std::size_t shown = std::min(o.failures.size(), kMaxMarkdownFailures);
   for (std::size_t i = 0; i < shown; ++i)

@@ -74,9 +74,12 @@ void AddOutcomeNotes(const SweepOutcome& o, const PlannedScenario& planned,
     }
   }
   if (!limits.empty()) {
-    notes->push_back(absl::StrCat(prefix, absl::StrJoin(limits, ", "),
-                                  held ? " held as written;" : ":",
-                                  " not judged under generated faults"));
+    const std::uint64_t judged =
+        ran->second.runs - ran->second.inconclusive - ran->second.untested;
+    notes->push_back(
+        absl::StrCat(prefix, absl::StrJoin(limits, ", "),
+                     held ? " held in " : " judged in ", Plural(judged, "run"),
+                     " as written; not judged under generated faults"));
   }
   if (expect.violation) {
     notes->push_back(absl::StrCat(

@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "reports/render/html.h"
 #include "reports/render/html_text.h"
+#include "sim/campaign/report/left_out_messages.h"
 #include "sim/campaign/report/sweep_messages.h"
 #include "sim/campaign/report/sweep_properties.h"
 #include "sim/campaign/report/sweep_report.h"
@@ -131,6 +132,7 @@ std::string RemarksHtml(const SweepOutcome& o) {
                       o.divergence.empty() ? "" : InTag("pre", o.divergence),
                       ListSection("Warnings", SweepWarnings(o)),
                       ListSection("Known failures", KnownFailures(o)),
+                      ListSection("Faults left out", LeftOutLines(o)),
                       ListSection("Notes", SweepNotes(o)));
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "reports/render/run_text.h"
+#include "sim/campaign/report/left_out_messages.h"
 #include "sim/campaign/report/sweep_functions.h"
 #include "sim/campaign/report/sweep_messages.h"
 #include "sim/explain/report/program.h"
@@ -159,7 +160,9 @@ std::string CoverageRows(const SweepOutcome& o, bool verbose) {
   const Tally& t = *o.tally;
   const Lines unchecked = UncheckedRuleLines(o);
   return absl::StrCat(
-      LabeledRow("faults", FaultsText(t)), LabeledRow("sites", SitesText(t)),
+      LabeledRow("faults", FaultsText(t)),
+      LabeledRows("left out", LeftOutLines(o)),
+      LabeledRow("sites", SitesText(t)),
       LabeledRows("code", FunctionLines(t, verbose)),
       verbose ? LabeledRow("probes", MarksText(o)) + RuleRows(t) : "",
       PermittedRows(o, verbose),

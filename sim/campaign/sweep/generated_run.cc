@@ -84,6 +84,15 @@ void AddWrittenFaults(const FaultsSpec& written, Scenario* s) {
   }
 }
 
+bool HasWrittenFault(const FaultsSpec& written, FaultKind kind) {
+  const auto is_drawn = [kind](const auto& one) {
+    return one.first == kind && one.second->weight > 0;
+  };
+  return std::ranges::count(written.timeline, kind, &FaultSpec::kind) > 0 ||
+         (written.random &&
+          absl::c_any_of(RandomKindsOf(&*written.random), is_drawn));
+}
+
 bool HasOutcomeExpectations(const ExpectSpec& expect) {
   return absl::c_any_of(NonDefaultExpectKeys(expect), [](Slice key) {
     return ClassOfExpectation(key) == ExpectationClass::kOutcome;
@@ -221,6 +230,26 @@ ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
   return Generator(base, choice).Generate(seed);
 }
 
+DefaultFaults KindsOfGeneratedRuns(const Scenario& base,
+                                   const GenerationOptions& choice) {
+  DefaultFaults faults =
+      SystemOf(base).DefaultFaultsOf(FixedKeys(&base), choice);
+  const std::set<FaultKind> excluded =
+      ExcludedKinds(base, choice.beyond_tolerance);
+  for (auto& [kind, reason] : faults.kinds) {
+    if (HasWrittenFault(base.faults, kind)) {
+      reason.reset();
+    } else if (base.faults.random) {
+      reason = LeftOutReason::kRandomFaultsWritten;
+    } else if (base.fuzz && absl::c_linear_search(base.fuzz->exclude, kind)) {
+      reason = LeftOutReason::kExcluded;
+    } else if (!reason && excluded.contains(kind)) {
+      reason = LeftOutReason::kDiskAlreadyDamaged;
+    }
+  }
+  return faults;
+}
+
 bool NeedsRunAsWritten(const Scenario& base) {
   return base.source.has_file() &&
          (base.faults != FaultsSpec{} || HasOutcomeExpectations(base.expect));
@@ -228,10 +257,6 @@ bool NeedsRunAsWritten(const Scenario& base) {
 
 bool HasLimitsToJudge(const Scenario& base) {
   return HasOutcomeExpectations(base.expect) && !base.expect.violation;
-}
-
-bool NeedsEverySeedAsWritten(const Scenario& base) {
-  return base.faults.random && HasLimitsToJudge(base);
 }
 
 Scenario WithRandomFaultsListed(Scenario scenario) {

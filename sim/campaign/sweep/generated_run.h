@@ -12,6 +12,7 @@
 
 #include <cstdint>
 
+#include "sim/harness/system/default_faults.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/file/scenario_file.h"
 
@@ -24,17 +25,19 @@ namespace wringer::sim {
 ParseResult GenerateRun(const Scenario& base, std::uint64_t seed,
                         const GenerationOptions& choice = {});
 
+// The kinds of faults that fuzzing generates for the system of `base`, with a
+// reason for each kind that no run of `base` has.
+DefaultFaults KindsOfGeneratedRuns(const Scenario& base,
+                                   const GenerationOptions& choice = {});
+
 // True if the scenario has faults or outcomes of its own. Generated runs do not
-// judge those, so fuzzing first runs it once as it is written.
+// judge those, so fuzzing also runs it as it is written.
 bool NeedsRunAsWritten(const Scenario& base);
 
-// True if that run must keep limits, and so needs all its steps to happen. If a
-// violation is expected, only that counts.
+// True if it must then keep limits. It runs as written with every seed, because
+// a limit may hold by luck, and each step must happen in one of these runs.
+// Otherwise one run is enough. If a violation is expected, only that counts.
 bool HasLimitsToJudge(const Scenario& base);
-
-// True if one such run is not enough, because the limits apply to random
-// faults.
-bool NeedsEverySeedAsWritten(const Scenario& base);
 
 // Lists the faults that [faults.random] draws for the scenario's seed after the
 // timeline. The digest and the verdict do not change.

@@ -386,6 +386,7 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
   };
   if (!options_.swarm.enabled)
     outcome.without_effect = tally.FaultKindsWithoutEffect(kMinIdleFaults);
+  outcome.left_out = FaultsLeftOut(options_.swarm, plan_, tally);
   outcome.untested_scenarios = UntestedScenarios(plan_, tally);
   outcome.unreached_mutants = tally.UnreachedMutants();
   outcome.known = KnownFailureResults(plan_, tally);

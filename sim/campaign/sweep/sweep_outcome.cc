@@ -22,7 +22,7 @@ bool IsMarkReachable(const SeedPlan& plan, Slice mark) {
   });
 }
 
-// With fuzzing, a file has generated runs, and one run as it is written.
+// With fuzzing, a file has generated runs, and runs as it is written.
 std::vector<const ScenarioTally*> TalliesOf(const std::string& file,
                                             const SeedPlan& plan,
                                             const Tally& tally) {
@@ -176,8 +176,7 @@ std::vector<StepCoverage> StepsMissed(const SeedPlan& plan,
         if (!counted->second.why_missed.empty())
           step.reason = counted->second.why_missed;
       }
-      if (step.happened < step.runs && (!as_written || step.happened == 0))
-        steps.push_back(std::move(step));
+      if (step.happened < step.runs) steps.push_back(std::move(step));
     }
   }
   return steps;

@@ -13,6 +13,7 @@
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/results_dir.h"
 #include "sim/campaign/seed_plan.h"
+#include "sim/campaign/sweep/left_out_faults.h"
 #include "sim/campaign/tally.h"
 #include "sim/verdict/exit_code.h"
 
@@ -101,6 +102,7 @@ struct SweepOutcome {
   std::vector<std::string> warnings;  // about the sweep itself
   // Kinds of fault that never had an effect; see kMinIdleFaults.
   std::vector<std::string> without_effect;
+  std::vector<LeftOutFaults> left_out;
   // Marks expected by scenarios and never reached.
   std::vector<std::string> marks_missed;
   std::vector<StepCoverage> missed_steps;

@@ -87,7 +87,7 @@ class Planner {
            .scenario = *base,
            .identity = IdentityOf(*base),
            .pinned_seed =
-               NeedsEverySeedAsWritten(*base)
+               HasLimitsToJudge(*base)
                    ? std::nullopt
                    : std::optional(base->seed.value_or(options_.first_seed)),
            .unfuzzed_path = path});

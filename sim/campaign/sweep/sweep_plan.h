@@ -22,7 +22,7 @@ namespace wringer::sim {
 // A scenario given as a file runs with every seed. A scenario from a directory
 // that fixes its seed (a gallery example, a regression) runs only once, with
 // that seed, because other seeds need not show the same behaviour. Fuzzing
-// uses a fixed seed only for the run of the file as it is written.
+// uses a fixed seed only for the runs of the file as it is written.
 std::optional<SeedPlan> PlanSweep(
     const SweepOptions& options, std::vector<settings::Diagnostic>* diagnostics,
     settings::InputError* error);

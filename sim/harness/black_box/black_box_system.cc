@@ -167,6 +167,14 @@ std::vector<std::string> BlackBoxSystem::features() const {
   return swarm::SearchFeatures();
 }
 
+DefaultFaults BlackBoxSystem::DefaultFaultsOf(
+    const FixedKeys& fixed, const GenerationOptions& choice) const {
+  return swarm::KindsOfTimelines({.scenario = fixed.base(),
+                                  .facts = NemesisFactsOf(fixed.base()),
+                                  .sites = {},
+                                  .beyond_tolerance = choice.beyond_tolerance});
+}
+
 GeneratedScenario BlackBoxSystem::DrawSwarm(
     const FixedKeys& fixed, std::uint64_t seed,
     const GenerationOptions& choice) const {

@@ -34,6 +34,8 @@ class BlackBoxSystem : public System {
       const Scenario& scenario, const RunResult& result) const override;
   GeneratedScenario DrawSwarm(const FixedKeys& fixed, std::uint64_t seed,
                               const GenerationOptions& choice) const final;
+  DefaultFaults DefaultFaultsOf(const FixedKeys& fixed,
+                                const GenerationOptions& choice) const override;
   std::vector<std::string> features() const final;
 
  protected:

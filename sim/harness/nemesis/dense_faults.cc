@@ -90,6 +90,24 @@ bool IsCrashAction(Action action) {
   return InfoOf(KindOf(action)).resulting_state >= NodeState::kCrashed;
 }
 
+// False if the system lacks the thing that the fault acts on.
+bool AppliesToSystem(FaultKind kind, const NemesisFacts& facts) {
+  if (kind == FaultKind::kResetConnections) return facts.has_connections;
+  return kind != FaultKind::kShutdown || facts.has_guests;
+}
+
+std::optional<LeftOutReason> WhyNotDrawable(FaultKind kind,
+                                            const FaultSearchInput& input,
+                                            bool links_to_clients) {
+  const bool needs_peer = kind == FaultKind::kPartition ||
+                          (kind == FaultKind::kLink && !links_to_clients);
+  if (needs_peer && input.scenario.cluster.nodes <= 1)
+    return LeftOutReason::kOneServer;
+  if (kind == FaultKind::kIoError && !input.facts.handles_io_errors)
+    return LeftOutReason::kIoErrorsUnhandled;
+  return std::nullopt;
+}
+
 // The random streams of one fault. The sites have their own, so that a change
 // of the sites moves no time and changes no action.
 struct FaultDraws {
@@ -156,14 +174,9 @@ class Timeline {
 
  private:
   bool IsPossible(Action action) const {
-    const NemesisFacts& facts = input_.facts;
     const FaultKind kind = KindOf(action);
-    if (kind == FaultKind::kLink)
-      return s_.cluster.nodes > 1 || links_to_clients_;
-    if (kind == FaultKind::kPartition) return s_.cluster.nodes > 1;
-    if (kind == FaultKind::kIoError) return facts.handles_io_errors;
-    if (kind == FaultKind::kResetConnections) return facts.has_connections;
-    return kind != FaultKind::kShutdown || facts.has_guests;
+    return AppliesToSystem(kind, input_.facts) &&
+           !WhyNotDrawable(kind, input_, links_to_clients_);
   }
 
   std::vector<Action> ActionsOfMix() const {
@@ -476,6 +489,24 @@ std::vector<FaultSpec> DrawDenseFaults(const FaultSearchInput& input,
 std::vector<FaultSpec> DrawBroadFaults(const FaultSearchInput& input,
                                        FaultMix mix) {
   return Timeline(input, mix).WithAllActions();
+}
+
+DefaultFaults KindsOfDenseFaults(const FaultSearchInput& input,
+                                 std::span<const FaultMix> mixes) {
+  DefaultFaults faults;
+  const bool has_clients = input.scenario.workload.clients > 0;
+  for (const ActionAvailability& row : kActions) {
+    const FaultKind kind = KindOf(row.action);
+    if (!AppliesToSystem(kind, input.facts)) continue;
+    // Only the mixes for a single server lack a whole kind.
+    auto& reason =
+        faults.kinds.try_emplace(kind, LeftOutReason::kOneServer).first->second;
+    if (absl::c_any_of(mixes, [&](FaultMix mix) { return row.enabled[mix]; }))
+      reason = WhyNotDrawable(kind, input, has_clients);
+  }
+  // AddBeyondDesignFaults does not ask whether the system handles them.
+  if (input.beyond_tolerance) faults.kinds[FaultKind::kIoError].reset();
+  return faults;
 }
 
 ServiceSites SitesForSeed(const FaultSearchInput& input) {

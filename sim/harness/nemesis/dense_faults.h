@@ -7,11 +7,13 @@
 #ifndef WR_SIM_HARNESS_NEMESIS_DENSE_FAULTS_H_
 #define WR_SIM_HARNESS_NEMESIS_DENSE_FAULTS_H_
 
+#include <span>
 #include <vector>
 
 #include "sim/harness/nemesis/draw.h"
 #include "sim/harness/nemesis/parameters.h"
 #include "sim/harness/nemesis/search.h"
+#include "sim/harness/system/default_faults.h"
 
 namespace wringer::sim::swarm {
 
@@ -25,6 +27,11 @@ std::vector<FaultSpec> DrawDenseFaults(const FaultSearchInput& input,
 // program may exit for good.
 std::vector<FaultSpec> DrawBroadFaults(const FaultSearchInput& input,
                                        FaultMix mix);
+
+// The kinds of all actions that apply to the system. Those that none of `mixes`
+// can draw for it have a reason.
+DefaultFaults KindsOfDenseFaults(const FaultSearchInput& input,
+                                 std::span<const FaultMix> mixes);
 
 // The sites of the service whose turn this seed is, and that service.
 struct ServiceSites {

@@ -52,6 +52,14 @@ std::vector<std::string> SearchFeatures() {
   return names;
 }
 
+DefaultFaults KindsOfTimelines(const FaultSearchInput& input) {
+  constexpr FaultMix kOfCluster[] = {FaultMix::kNarrow, FaultMix::kWide};
+  constexpr FaultMix kOfOneServer[] = {FaultMix::kSingle,
+                                       FaultMix::kSingleWide};
+  const bool cluster = input.facts.services.empty() || IsCluster(input.facts);
+  return KindsOfDenseFaults(input, cluster ? kOfCluster : kOfOneServer);
+}
+
 std::optional<std::vector<FaultSpec>> DrawTimeline(
     const FaultSearchInput& input, Slice feature) {
   if (input.facts.services.empty()) return std::vector<FaultSpec>();

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "sim/harness/nemesis/sites.h"
+#include "sim/harness/system/default_faults.h"
 #include "sim/harness/system/nemesis_facts.h"
 #include "sim/scenario/scenario.h"
 
@@ -41,6 +42,9 @@ std::vector<std::string> SearchFeatures();
 // if the system cannot have that feature. A pure function.
 std::optional<std::vector<FaultSpec>> DrawTimeline(
     const FaultSearchInput& input, Slice feature = "");
+
+// See System::DefaultFaultsOf. The seed and the sites of `input` do not matter.
+DefaultFaults KindsOfTimelines(const FaultSearchInput& input);
 
 // True if the fault may fire before the load begins.
 inline bool MayHitFirstStart(const FaultSpec& fault) {

@@ -22,8 +22,9 @@
 
 namespace wringer::sim {
 
-class FixedKeys;   // sim/harness/system/fixed_keys.h
-class Deployment;  // sim/harness/deployment.h
+struct DefaultFaults;  // sim/harness/system/default_faults.h
+class FixedKeys;       // sim/harness/system/fixed_keys.h
+class Deployment;      // sim/harness/deployment.h
 struct Testbed;
 struct RunOptions;  // sim/harness/run.h
 struct RunResult;
@@ -124,6 +125,10 @@ class System : public SystemSchema {
   virtual GeneratedScenario DrawSwarm(
       const FixedKeys& fixed, std::uint64_t seed,
       const GenerationOptions& choice) const = 0;
+  // The kinds of faults that DrawSwarm generates for the system, and those that
+  // it leaves out with these `fixed` keys. A pure function.
+  virtual DefaultFaults DefaultFaultsOf(
+      const FixedKeys& fixed, const GenerationOptions& choice) const = 0;
   // Moves triggers to points that a probe run of the generated scenario
   // reaches. Changes only the faults of the timeline from the index `first` on.
   virtual void RetargetFaults(std::size_t /*first*/, Scenario*) const {}

@@ -20,6 +20,7 @@
 #include "sim/systems/kv/swarm/draws.h"
 #include "sim/systems/kv/swarm/features.h"
 #include "sim/systems/kv/swarm/swarm.h"
+#include "sim/systems/kv/swarm/withheld_faults.h"
 #include "sim/systems/kv/verdict/kv_inspector.h"
 
 namespace wringer::sim {
@@ -149,6 +150,12 @@ class KvSystem final : public System {
     return sim::DrawSwarm(fixed, seed,
                           {.beyond_tolerance = choice.beyond_tolerance,
                            .feature = FindFeature(choice.feature)});
+  }
+  DefaultFaults DefaultFaultsOf(
+      const FixedKeys& fixed, const GenerationOptions& choice) const override {
+    return swarm::KindsOfSwarm(fixed,
+                               {.beyond_tolerance = choice.beyond_tolerance,
+                                .feature = FindFeature(choice.feature)});
   }
   void RetargetFaults(std::size_t first, Scenario* scenario) const override {
     RetargetToReachedSites(*scenario->seed, first, scenario);

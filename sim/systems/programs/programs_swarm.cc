@@ -333,6 +333,16 @@ std::vector<ServiceNodes> ServicesOfGroups(const Scenario& s) {
   return services;
 }
 
+void MarkKindsSparedEverywhere(const Scenario& s, DefaultFaults* faults) {
+  for (auto& [kind, reason] : faults->kinds) {
+    const auto is_spared = [&](const GuestSpec& row) {
+      return IsExemptFrom(s, row, kind);
+    };
+    if (!reason && absl::c_all_of(ProgramsSpecOf(s).guests, is_spared))
+      reason = LeftOutReason::kNodesProtected;
+  }
+}
+
 void FinishProgramsSwarm(std::uint64_t seed, bool faults_drawn, Scenario* s) {
   // The probes must reach the code of every command, and of recovery.
   const bool is_probe = swarm::IsProbeSeed(seed);

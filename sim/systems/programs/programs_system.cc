@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "sim/harness/system/fixed_keys.h"
 #include "sim/linux/deployment/guest_system.h"
 #include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
@@ -115,6 +116,12 @@ class ProgramsSystem final : public GuestSystem, public NodeNameProvider {
     std::vector<Slice> keys = BlackBoxSystem::FuzzableKeys();
     keys.insert(keys.end(), {"commands", "sync_before_load"});
     return keys;
+  }
+  DefaultFaults DefaultFaultsOf(
+      const FixedKeys& fixed, const GenerationOptions& choice) const override {
+    DefaultFaults faults = GuestSystem::DefaultFaultsOf(fixed, choice);
+    MarkKindsSparedEverywhere(fixed.base(), &faults);
+    return faults;
   }
   void FinishSwarm(std::uint64_t seed, bool faults_drawn,
                    Scenario* scenario) const override {

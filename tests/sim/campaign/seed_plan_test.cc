@@ -37,6 +37,22 @@ TEST(SeedPlan, ProbeSeedsRunBeforeTheRequestedRange) {
   EXPECT_EQ(SeedPlan(scenarios, 101, 120).size(), 1u + 8 + 2 * 20);
 }
 
+TEST(SeedPlan, FileAsWrittenBeginsWithItsOwnSeedAndRepeatsNone) {
+  const auto seeds_with = [](std::uint64_t own) {
+    std::vector<PlannedScenario> scenarios(1);
+    scenarios[0].unfuzzed_path = "a";
+    scenarios[0].scenario.seed = own;
+    const SeedPlan plan(scenarios, 5, 7);
+    std::vector<std::uint64_t> seeds;
+    while (const auto run = plan.At(seeds.size())) seeds.push_back(run->seed);
+    return seeds;
+  };
+  using Seeds = std::vector<std::uint64_t>;
+  EXPECT_EQ(seeds_with(5), (Seeds{5, 6, 7}));
+  EXPECT_EQ(seeds_with(7), (Seeds{7, 6, 5}));
+  EXPECT_EQ(seeds_with(77), (Seeds{77, 6, 7}));
+}
+
 TEST(SeedPlan, IsUnboundedWithoutALastSeed) {
   const SeedPlan plan(Three(), UINT64_MAX, std::nullopt);
   EXPECT_EQ(plan.size(), std::nullopt);

@@ -311,6 +311,89 @@ TEST(Swarm, FaultsThatTheDesignCannotTolerateAreOptIn) {
   EXPECT_TRUE(beyond_has_one);
 }
 
+// The kinds of faults in the first runs that are generated from a file.
+std::set<FaultKind> KindsGeneratedFrom(const Scenario& base,
+                                       std::uint64_t seeds) {
+  std::set<FaultKind> kinds;
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    const ParseResult run =
+        GenerateRun(base, seed, {.makes_probe_runs = false});
+    WR_CHECK_MSG(run.ok(), Render(run.diagnostics));
+    for (const FaultSpec& fault : PlanFaults(*run.scenario, seed))
+      kinds.insert(fault.kind);
+  }
+  return kinds;
+}
+
+Scenario FileWith(const std::vector<std::string>& settings) {
+  const ParseResult file =
+      ParseScenario("name = \"test\"\n", "test.toml", {.settings = settings});
+  WR_CHECK_MSG(file.ok(), Render(file.diagnostics));
+  return *file.scenario;
+}
+
+TEST(Swarm, DefaultKindHasAReasonExactlyIfNoSeedGeneratesIt) {
+  const std::vector<std::string> files[] = {
+      {"replication.model=raft"},
+      {"replication.model=raft", "wal.sync=none"},
+      {"replication.model=raft", "wal.sync=none", "expect.lost_acks=0"},
+      {"replication.model=quorum", "wal.sync=interval"},
+      {"replication.model=quorum", "disk.after_fsync_error=sticky"},
+      {"replication.model=single", "fuzz.exclude=[\"pause\"]"},
+      {"replication.primary_backup.degrade=shrink"},
+      {"replication.primary_backup.degrade=block"},
+      {"replication.primary_backup.ack=async", "wal.sync=none"},
+      {"faults.random.crash.weight=1", "faults.random.gap=100ms"}};
+  for (const std::vector<std::string>& settings : files) {
+    const Scenario base = FileWith(settings);
+    const std::set<FaultKind> generated = KindsGeneratedFrom(base, 150);
+    for (const auto& [kind, reason] : KindsOfGeneratedRuns(base).kinds) {
+      EXPECT_NE(generated.contains(kind), reason.has_value())
+          << InfoOf(kind).name << " with " << settings.back();
+    }
+  }
+}
+
+TEST(Swarm, WrittenGuaranteeAddsTheFaultsThatThreatenIt) {
+  const auto has_power_loss = [](const std::string& model,
+                                 const std::string& key) {
+    const Scenario base = FileWith(
+        {"replication.model=" + model, "wal.sync=none", "expect." + key});
+    return KindsGeneratedFrom(base, 10).contains(FaultKind::kPowerLoss);
+  };
+  for (const char* model : {"raft", "quorum"}) {
+    for (const char* key :
+         {"lost_acks=0", "lost_acks=5", "consistency=linearizable",
+          "consistency=regular", "consistency=eventual", "staleness=1s",
+          "sessions=[\"read-your-writes\"]", "survives=true"}) {
+      EXPECT_TRUE(has_power_loss(model, key)) << model << " " << key;
+    }
+    for (const char* key :
+         {"consistency=none", "survives=false", "write_outage=1s"}) {
+      EXPECT_FALSE(has_power_loss(model, key)) << model << " " << key;
+    }
+  }
+}
+
+TEST(Swarm, DriftExceedsAFixedLeaseBoundOnlyForAWrittenGuarantee) {
+  const auto exceeds = [](const std::string& expectation) {
+    const Scenario base =
+        FileWith({"replication.model=raft", "workload.levels.read=lease",
+                  "replication.raft.drift_bound=10ppm", expectation});
+    for (std::uint64_t seed = 1; seed <= 30; ++seed) {
+      const ParseResult run =
+          GenerateRun(base, seed, {.makes_probe_runs = false});
+      if ((AllowedViolations(*run.scenario, {FaultKind::kClockDrift}) & kLin) !=
+          0) {
+        return true;
+      }
+    }
+    return false;
+  };
+  EXPECT_FALSE(exceeds("expect.lost_acks=0"));
+  EXPECT_TRUE(exceeds("expect.consistency=linearizable"));
+}
+
 // Counts the final scenarios, because fitting may take a feature away again.
 TEST(Swarm, EveryFeatureAppearsInAtLeastOnePercentOfRuns) {
   std::map<std::string, std::uint64_t> runs;

@@ -225,7 +225,9 @@ class Expectations(ContractTest):
             for pauses, length in [(1, 1.5), (3, 0.25), (4, 0.5)][:1 if HAS_GUESTS else None]:
                 timeline = [{"at": "500ms", "do": "pause", "node": "all", "for": f"{length}s",
                              "every": f"{round(1000 * length) + 100}ms", "times": pauses}]
-                keys = {"workload.pace": pace, "workload.clients": 2, "workload.timeout": "5s", "faults.timeline": timeline,
+                # Only the first calls of a pause time out, so retries hardly prolong the outage.
+                timeout = f"{round(1000 * length) - 60}ms"
+                keys = {"workload.pace": pace, "workload.clients": 2, "workload.timeout": timeout, "faults.timeline": timeline,
                         "expect": {"availability": {"min": "100%"}, "write_outage": "100ms", "read_outage": "100ms"}}
                 with self.subTest(pace=pace, pauses=pauses, length=length):
                     code, run = self.run_json(design | keys)
@@ -241,11 +243,12 @@ class Expectations(ContractTest):
 
     @unittest.skipIf(SYSTEM != "kv", "the measurement does not depend on the system")
     def test_only_permanent_faults_affect_the_baseline_latency(self):
-        keys = {"replication.model": "single", "cluster.nodes": 1, "run.length": "4s", "expect.availability.min": "70%",
+        keys = {"replication.model": "single", "cluster.nodes": 1, "run.length": "4s",
                 "workload": {"clients": 1, "pace": "closed 500ms", "timeout": "5s", "mix": {"put": 1}}}
         pauses = {"at": "0s", "do": "pause", "node": "n1", "for": "400ms", "every": "900ms"}
         slow = {"at": "0s", "do": "link", "between": ["n1", "clients"], "delay": "200ms"}
-        self.assertEqual([self.run_json(keys | {"faults.timeline": [step]})[0] for step in (pauses, slow)], [1, 0])
+        said = [self.call("run", keys | {"faults.timeline": [step]}, "--seed", 1).stdout for step in (pauses, slow)]
+        self.assertEqual(["longest outage" in text for text in said], [True, False], said)
 
     @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
     def test_read_outage_is_inconclusive_while_all_clients_wait_for_writes(self):
@@ -272,20 +275,23 @@ class Expectations(ContractTest):
     def test_fuzz_checks_outage_limits_only_against_the_unmodified_scenario(self):
         keys = LIGHT_LOAD | {"faults.timeline": [PAUSE | {"node": "all"}]}
         self.assertEqual(self.call("fuzz", keys | {"expect.write_outage": "100ms"}, "--seeds", 1).returncode, 1)
-        done = self.call("fuzz", keys | {"expect.write_outage": "2500ms"}, "--seeds", 1)
-        self.assertIn("expect.write_outage held as written; not judged under generated faults", done.stdout)
+        done = self.call("fuzz", keys | {"expect.write_outage": "2500ms"}, "--seeds", 2)
+        self.assertIn("expect.write_outage held in 2 runs as written; not judged under generated faults", done.stdout)
 
     @unittest.skipIf(SYSTEM != "kv", "it needs elections")
     def test_fuzz_is_inconclusive_if_a_scripted_fault_misses_in_the_unmodified_run(self):
         late = {"id": "late", "when": {"event": "leader-changed", "count": 2}, "do": "crash", "node": "all", "for": "1500ms"}
-        done = self.call("fuzz", LIGHT_LOAD | {"faults.timeline": [PAUSE, late], "expect.write_outage": "1s"}, "--seeds", 6)
+        done = self.call("fuzz", LIGHT_LOAD | {"faults.timeline": [PAUSE | {"for": "20ms"}, late], "expect.write_outage": "1s"}, "--seeds", 6)
         self.assertEqual(done.returncode, 4, done.stdout)
-        self.assertNotIn("held as written", done.stdout)
+        self.assertNotIn("write_outage held", done.stdout)
 
     @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
-    def test_outage_duration_includes_requests_pending_after_the_workload_ends(self):
+    def test_limits_and_figures_end_with_the_load_although_a_fault_outlasts_it(self):
         timeline = [{"at": "2500ms", "do": "crash", "node": ["n1", "n2"]}]
-        self.assertEqual(self.run_json({"workload.pace": "open 100/s", "faults.timeline": timeline, "expect.write_outage": "1s"})[0], 1)
+        for limit, expected in ("1s", 4), ("400ms", 1):
+            code, run = self.run_json({"workload.pace": "open 100/s", "faults.timeline": timeline, "expect.write_outage": limit})
+            self.assertEqual(code, expected)
+            self.assertAlmostEqual(run["longest_outage"]["writes"]["length_ns"], 0.5e9, delta=0.05e9)
 
     @unittest.skipIf(SYSTEM != "kv", "it needs an open loop")
     def test_request_interrupted_by_a_fault_is_excluded_from_fault_free_availability(self):
@@ -302,6 +308,24 @@ class Expectations(ContractTest):
         lucky = {"seed": codes.index(0) + 1}
         self.assertEqual(self.call("fuzz", keys | lucky, "--seeds", 12).returncode, 1)
 
+    @unittest.skipIf(HAS_GUESTS, "it takes many runs")
+    def test_fuzz_checks_limits_with_every_seed_if_the_scenario_has_a_timeline(self):
+        keys = LIGHT_LOAD | {"faults.timeline": [PAUSE | {"node": "all", "for": "100ms..900ms"}], "expect.write_outage": "500ms"}
+        codes = [self.run_json(keys, seed=seed)[0] for seed in range(1, 7)]
+        self.assertGreaterEqual(set(codes), {0, 1})
+        done = self.call("fuzz", keys | {"seed": codes.index(0) + 1}, "--seeds", 6, "--json")
+        missed = [one["count"] for one in json.loads(done.stdout)["buckets"] if one["violation"] == "expectation/write-outage"]
+        self.assertEqual((done.returncode, sum(missed)), (1, codes.count(1)))
+
+    @unittest.skipIf(HAS_GUESTS, "the rule does not depend on the system")
+    def test_run_and_sweep_are_inconclusive_if_no_operation_of_the_load_succeeds(self):
+        keys = LIGHT_LOAD | {"run.length": "1s", "workload.timeout": "100ms",
+                             "faults.timeline": [{"at": "0s", "do": "partition", "sides": [["clients"], ["all"]]}]}
+        for command, flags in ("run", ["--seed", 1]), ("sweep", ["--seeds", 2]):
+            done = self.call(command, keys, *flags)
+            self.assertEqual(done.returncode, 4, done.stdout + done.stderr)
+            self.assertIn("succeeded during the load", " ".join(done.stdout.split()))
+
     @unittest.skipIf(SYSTEM != "programs", "the rule does not depend on the system")
     def test_run_is_inconclusive_if_an_expected_guarantee_is_never_tested(self):
         keys = LIGHT_LOAD | {"expect.serves": "with-majority", "expect.tolerates_loss_of": [], "run.length": "800ms"}
@@ -316,7 +340,7 @@ class Expectations(ContractTest):
         done = self.call("fuzz", keys, "--seeds", 2)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn("is expected as written, and permitted under generated faults", done.stdout)
-        self.assertNotIn("held as written", done.stdout)
+        self.assertNotIn("write_outage held", done.stdout)
 
     @unittest.skipIf(SYSTEM != "kv", "other clients do not retry")
     def test_short_client_timeout_does_not_make_a_latency_limit_pass(self):
@@ -416,6 +440,27 @@ class Steps(ContractTest):
         keys = {"faults.random.crash.weight": 1, "faults.random.gap": "300ms..500ms"}
         for seed in 1, 2:
             self.assertEqual({step["do"] for step in self.dump(keys, seed)["faults.timeline"]}, {"crash"})
+
+    def test_summary_names_the_default_fault_types_that_no_run_had(self):
+        def left_out(keys):
+            summary = json.loads(self.call("fuzz", LIGHT_LOAD | {"run.length": "1s"} | keys, "--seeds", 1, "--json").stdout)
+            reasons = {kind: group["reason"] for group in summary["faults_left_out"] for kind in group["kinds"]}
+            self.assertFalse(set(reasons) & set(summary["faults"]))
+            self.assertGreaterEqual(set(reasons) | set(summary["faults"]), {"crash", "power-loss", "partition", "io-error"})
+            return reasons
+
+        reasons = left_out({"fuzz.exclude": ["pause"]})
+        self.assertEqual(reasons["pause"], "excluded")
+        self.assertIn("not-drawn", reasons.values())
+        self.assertEqual(reasons.get("io-error") == "io-errors-unhandled", SYSTEM in ("library", "maelstrom"))
+        self.assertEqual(left_out({"faults.random.pause.weight": 1, "faults.random.gap": "100ms"})["crash"], "random-faults-written")
+        if SYSTEM == "kv":
+            self.assertEqual(left_out({"wal.sync": "none"})["power-loss"], "not-tolerated")
+            self.assertRegex(self.call("fuzz", {"cluster.nodes": 1, "run.length": "1s"}, "--seeds", 1).stdout,
+                             "left out +partition, link: there is only one server")
+        if SYSTEM == "programs":
+            spared = {"guests": [BASE["guests"][0] | {"exclude_faults": ["power-loss"]}]}
+            self.assertEqual(left_out(spared)["power-loss"], "nodes-protected")
 
     def test_dumped_generated_scenario_reproduces_its_digest_and_verdict(self):
         for seed in range(1, SAMPLES // 2 + 1):

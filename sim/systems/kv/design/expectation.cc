@@ -30,4 +30,25 @@ std::uint8_t AllowedViolations(const Scenario& scenario,
   return allowed;
 }
 
+std::uint8_t WrittenGuarantees(const Scenario& scenario) {
+  const ExpectSpec& expect = scenario.expect;
+  const ScenarioSource& source = scenario.source;
+  std::uint8_t written = kNothing;
+  if (expect.lost_acks) written |= kDur;
+  if (expect.consistency == Consistency::kLinearizable ||
+      expect.consistency == Consistency::kRegular || expect.isolation ||
+      expect.staleness) {
+    written |= kLin;
+  }
+  if (expect.sessions != SessionGuarantees{}) written |= kSessions;
+  if (expect.consistency == Consistency::kEventual ||
+      expect.serves != ServiceExpectation::kWithoutFaults ||
+      (expect.survives && source.IsWritten("expect.survives")) ||
+      (expect.recovers_under_load &&
+       source.IsWritten("expect.recovers_under_load"))) {
+    written |= kConv;
+  }
+  return written;
+}
+
 }  // namespace wringer::sim

@@ -42,6 +42,10 @@ std::string ExpectationNames(const Scenario& scenario);
 std::uint8_t AllowedViolations(const Scenario& scenario,
                                const std::vector<FaultKind>& kinds);
 
+// The guarantees that [expect] states explicitly, as bits of Guarantee.
+// Keys that it leaves to the design, or that only permit something, add none.
+std::uint8_t WrittenGuarantees(const Scenario& scenario);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_SYSTEMS_KV_DESIGN_EXPECTATION_H_

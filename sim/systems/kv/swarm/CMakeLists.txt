@@ -15,10 +15,12 @@ wringer_library(
     fit_load.cc
     reconcile.cc
     reconcile_faults.cc
+    stage_challenges.cc
     stage_long_faults.cc
     stage_races.cc
     stage_rejected_data.cc
     swarm.cc
+    withheld_faults.cc
   HEADERS draws.h
   DEPS engine_base sim_design sim_nemesis sim_scenario
   PRIVATE_DEPS absl::strings)

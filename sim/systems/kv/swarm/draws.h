@@ -179,6 +179,10 @@ void StageLostSuccessor(std::uint64_t seed, Scenario* scenario);
 void StageSlowUpgrade(std::uint64_t seed, Scenario* scenario);
 // All nodes take their data for corrupt for a while.
 void StageRejectedData(std::uint64_t seed, Scenario* scenario);
+// If a guarantee of [expect] rests on leases, on the leader's own view or on
+// clocks, some seeds replace their faults by a sequence against that mechanism.
+// REQUIRES: DrawFaults was called, and the design and run.length are final.
+void MaybeStageChallenge(std::uint64_t seed, Scenario* scenario);
 
 // Sets the length of the run, and slows down clients and scrub, so that the run
 // costs about as much as before.

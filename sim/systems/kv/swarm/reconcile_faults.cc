@@ -1,5 +1,6 @@
 // Removes faults that cannot happen in the drawn design. Also removes faults
-// that the design need not survive, unless the user gave --beyond.
+// that the design need not survive, unless the user gave --beyond. A rule that
+// removes a whole kind of fault needs a reason in withheld_faults.cc.
 #include <algorithm>
 #include <limits>
 #include <set>
@@ -14,6 +15,7 @@
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/synced_store.h"
 #include "sim/systems/kv/swarm/draws.h"
+#include "sim/systems/kv/swarm/withheld_faults.h"
 
 namespace wringer::sim::swarm {
 namespace {
@@ -200,7 +202,8 @@ void WidenDriftBound(Scenario* s) {
   }
 }
 
-// Generated steps drift as far as a fixed bound allows, and no further.
+// Generated steps drift as far as a fixed bound allows, and further only to
+// test a written guarantee.
 void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
                      Scenario* s) {
   const ReplicationSpec& base = Kv(fixed.base()).replication;
@@ -208,6 +211,7 @@ void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
   if (!fixed.Has(raft ? "replication.raft.drift_bound"
                       : "replication.primary_backup.drift_bound"))
     return;
+  if (WrittenGuaranteeRestsOnLeases(*s)) return;
   const std::int64_t bound =
       raft ? base.raft.drift_bound : base.primary_backup.drift_bound;
   for (FaultSpec& fault : s->faults.timeline) {
@@ -219,7 +223,8 @@ void ClampDriftSteps(const FixedKeys& fixed, const FaultOrigins& origins,
 }
 
 // Makes the drift bound cover the drift of the run. If the bound is fixed, the
-// drawn drift is halved instead, until the design keeps the same guarantees.
+// drawn drift is halved instead, until the design keeps the same guarantees, or
+// not at all if a written guarantee rests on the bound.
 void FitDrift(const FixedKeys& fixed, Scenario* s) {
   const auto at_risk = [](const Scenario& scenario) {
     return AllowedViolations(scenario, {FaultKind::kClockDrift});
@@ -234,6 +239,7 @@ void FitDrift(const FixedKeys& fixed, Scenario* s) {
   if (fixed.Has("replication.primary_backup.drift_bound")) {
     drawn.primary_backup.drift_bound = base.primary_backup.drift_bound;
   }
+  if (WrittenGuaranteeRestsOnLeases(*s)) return;
   RandomClockDrift& faults = s->faults.random->clock_drift;
   PpmRange none;
   PpmRange& clocks = fixed.Has("clocks.drift") ? none : s->clocks.drift;
@@ -379,18 +385,13 @@ void DropFalsePositiveFaults(const FixedKeys& fixed,
 
 void DropUntoleratedFaults(const FixedKeys& fixed, const FaultOrigins& origins,
                            Scenario* s) {
-  // A design survives a kind of fault if it guarantees that the replicas
-  // converge after the fault.
-  const auto survives = [s](FaultKind kind) {
-    return (AllowedViolations(*s, {kind}) & kConv) == 0;
-  };
   for (const auto& [kind, fault] : RandomKindsOf(&*s->faults.random)) {
-    if (!survives(kind)) fault->weight = 0;
+    if (IsWithheldAsUntolerated(*s, kind)) fault->weight = 0;
   }
   // With a single copy, a lost disk means lost data.
   origins.Remove(&s->faults.timeline, [&](const FaultSpec& fault) {
     const bool lost = LosesDisk(fault) && s->cluster.nodes == 1;
-    return lost || !survives(fault.kind);
+    return lost || IsWithheldAsUntolerated(*s, fault.kind);
   });
   DropOrphanedFaults(&s->faults.timeline);
   LimitToOneCorruptDisk(origins, &s->faults.timeline);

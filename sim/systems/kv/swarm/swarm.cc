@@ -92,6 +92,8 @@ class ScenarioDraft {
     Fit(swarm::FitGroups);
     if (!base_.faults.random) {
       origins_ = swarm::DrawFaults(seed_, options_, *options_.feature, &s_);
+      KeepFixedKeys();
+      if (!feature_was_chosen_) swarm::MaybeStageChallenge(seed_, &s_);
     }
     KeepFixedKeys();
     Fit(swarm::FitLoad);
