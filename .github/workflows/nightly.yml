@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         check: [sanitizers, arm64, calibration, coverage, determinism, gallery, headers, included,
-                non-unity, overload, playground, questions, swarm, test-times, tidy]
+                non-unity, overload, playground, questions, swarm, test-times, tidy, wrong-passes]
     runs-on: ubuntu-latest
     container:
       image: debian:bookworm

@@ -22,6 +22,11 @@ wringer_add_test(NAME sim_harmless_faults_test
                          $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR})
 set_tests_properties(sim_harmless_faults_test PROPERTIES LABELS sim)
 
+wringer_add_test(NAME sim_wrong_passes_test
+                 COMMAND python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/wrong_passes_test.py
+                         $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR} --jobs 1)
+set_tests_properties(sim_wrong_passes_test PROPERTIES LABELS sim)
+
 set(contract python3 ${CMAKE_CURRENT_SOURCE_DIR}/contract_test.py)
 wringer_add_test(NAME sim_contract_kv_test COMMAND ${contract} $<TARGET_FILE:wringer> kv)
 wringer_add_test(NAME sim_contract_library_test COMMAND ${contract} $<TARGET_FILE:broken_store> library)
