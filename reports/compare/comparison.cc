@@ -137,7 +137,12 @@ bool MeetsConstraint(const ComparedRun& run, const Constraint& need) {
   const std::int64_t value = run.values[std::size_t(need.measure)];
   // Without acknowledged writes, none can be lost.
   if (value == kNoValue) return need.measure == Measure::kLostAcks;
-  return Compare(value, need.op, need.value);
+  // An outage that outlasts the load may have any greater length.
+  const bool is_lower_bound =
+      run.ends_in_outage && (need.measure == Measure::kWriteOutage ||
+                             need.measure == Measure::kReadOutage);
+  return Compare(value, need.op, need.value) &&
+         (!is_lower_bound || Compare(INT64_MAX, need.op, need.value));
 }
 
 bool WasTested(const ComparedCell& cell, const Constraint& need) {

@@ -324,6 +324,11 @@ void MeasureOutages(const RunResult& result, Nanos clients_end,
   const Nanos steady_from =
       reports::SteadyState(result.history, {0, streams.end()}).from_ns;
   MeasureAvailability(streams, steady_from, clients_end, run);
+  if (const auto writes =
+          LongestOutageOf(result, streams, /*reads=*/false, steady_from)) {
+    run->values[std::size_t(Measure::kWriteOutage)] = writes->time.length();
+    run->ends_in_outage = writes->ongoing;
+  }
   if (const auto reads =
           LongestOutageOf(result, streams, /*reads=*/true, steady_from)) {
     const Nanos length = reads->time.length();
@@ -331,14 +336,10 @@ void MeasureOutages(const RunResult& result, Nanos clients_end,
                          std::max(length, steady_from) + kNoticeable;
     if (run->reads_blocked) {
       run->values[std::size_t(Measure::kReadAvailability)] = kNoValue;
-    } else {
+    } else if (!reads->ongoing || run->ends_in_outage) {
+      // Otherwise nothing would mark the value as a lower bound.
       run->values[std::size_t(Measure::kReadOutage)] = length;
     }
-  }
-  if (const auto writes =
-          LongestOutageOf(result, streams, /*reads=*/false, steady_from)) {
-    run->values[std::size_t(Measure::kWriteOutage)] = writes->time.length();
-    run->ends_in_outage = writes->ongoing;
   }
 }
 

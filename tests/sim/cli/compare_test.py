@@ -350,10 +350,10 @@ class Cases(test_util.InScratch):
             "--where", "write_p99<50ms", "--axis", "storage.engine=memory")
         self.assertIn("write_p99<50ms was not met", "".join(data["refused"]))
 
-    def test_outage_duration_is_not_truncated_at_the_end_of_the_workload(self):
+    def test_outage_that_outlasts_the_load_meets_no_upper_limit(self):
         def late(more):
             return compare(
-                self.tiny, "--seeds", "1", "--set", "run.length=1s", "--where", "write_outage<1500ms",
+                self.tiny, "--seeds", "1", "--set", "run.length=1500ms", "--where", "write_outage<1500ms",
                 "--set", "replication.primary_backup.ack=semi-sync", "--set", "workload.levels.read=leader",
                 "--set", f'faults.timeline.a={{at="700ms",do="crash",node="n1"{more}}}',
                 "--axis", "replication.primary_backup.failover_timeout=400ms,2s")[1]
