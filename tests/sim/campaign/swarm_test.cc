@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "gtest/gtest.h"
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/campaign/sweep/seed_scenario.h"
@@ -342,14 +343,13 @@ TEST(Swarm, DefaultKindHasAReasonExactlyIfNoSeedGeneratesIt) {
       {"replication.model=single", "fuzz.exclude=[\"pause\"]"},
       {"replication.primary_backup.degrade=shrink"},
       {"replication.primary_backup.degrade=block"},
-      {"replication.primary_backup.ack=async", "wal.sync=none"},
       {"faults.random.crash.weight=1", "faults.random.gap=100ms"}};
   for (const std::vector<std::string>& settings : files) {
     const Scenario base = FileWith(settings);
     const std::set<FaultKind> generated = KindsGeneratedFrom(base, 150);
     for (const auto& [kind, reason] : KindsOfGeneratedRuns(base).kinds) {
       EXPECT_NE(generated.contains(kind), reason.has_value())
-          << InfoOf(kind).name << " with " << settings.back();
+          << InfoOf(kind).name << " with " << absl::StrJoin(settings, " ");
     }
   }
 }

@@ -226,7 +226,8 @@ class Expectations(ContractTest):
                 timeline = [{"at": "500ms", "do": "pause", "node": "all", "for": f"{length}s",
                              "every": f"{round(1000 * length) + 100}ms", "times": pauses}]
                 # Only the first calls of a pause time out, so retries hardly prolong the outage.
-                timeout = f"{round(1000 * length) - 60}ms"
+                # The clients of the library's store give up after 1 s by themselves.
+                timeout = "100ms" if SYSTEM == "library" else f"{round(1000 * length) - 60}ms"
                 keys = {"workload.pace": pace, "workload.clients": 2, "workload.timeout": timeout, "faults.timeline": timeline,
                         "expect": {"availability": {"min": "100%"}, "write_outage": "100ms", "read_outage": "100ms"}}
                 with self.subTest(pace=pace, pauses=pauses, length=length):

@@ -27,20 +27,14 @@ bool LacksNetworkFor(const Scenario& s, FaultKind kind) {
          InfoOf(kind).fault_class == FaultClass::kPartition;
 }
 
-// KeepOnlyDiskCorruption gives a design with a synced log some runs in which
-// nothing else fails.
-bool DamageMayHitOnlyCopy(const Scenario& s) {
-  return DesignOf(s).MayHaveSingleCopy(s,
-                                       /*others=*/!SyncsBeforeAck(Kv(s).wal));
-}
-
 // Why ReconcileFaults removes such a fault from every run with these settings.
 std::optional<LeftOutReason> WhyWithheld(const Scenario& s, FaultKind kind) {
   if (LacksNetworkFor(s, kind)) return LeftOutReason::kOneServer;
   const bool loses_disk =
       kind == FaultKind::kWipe || kind == FaultKind::kOldDisk;
   if ((loses_disk && s.cluster.nodes == 1) ||
-      (DestroysData(kind) && DamageMayHitOnlyCopy(s))) {
+      (DestroysData(kind) &&
+       DesignOf(s).MayHaveSingleCopy(s, /*others=*/false))) {
     return LeftOutReason::kOnlyCopy;
   }
   if (DestroysData(kind) && !loses_disk && !SyncsBeforeAck(Kv(s).wal))
