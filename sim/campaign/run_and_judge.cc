@@ -161,8 +161,6 @@ void RecordVerdict(const RunRequest& run, const RunResult& result,
   MakePrincipal(record->signature, verdict);
   record->summary =
       BriefReportOf({run.scenario, result, *verdict, "", ""}).headline;
-  if (run.finding != nullptr && verdict->failing_violation() != nullptr)
-    *run.finding = SummaryOf(judged, *verdict->failing_violation());
   for (const Violation& violation : verdict->violations) {
     if (!violation.waived)
       record->severity =

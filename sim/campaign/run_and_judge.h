@@ -36,9 +36,6 @@ struct RunRequest {
   // programs. See HostSystem::MeasureCoverage.
   SystemData* coverage = nullptr;
   std::span<const KnownFailure> known_failures{};
-  // If set, receives what the check of a failed run has found, for callers that
-  // show no report.
-  std::string* finding = nullptr;
   // If set, called with RunRecord::reached if the run has counted its sites.
   std::function<void(const RunResult&, const std::vector<swarm::Site>&)>
       on_sites{};
