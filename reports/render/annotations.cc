@@ -59,7 +59,8 @@ std::string WithoutGithubCommands(std::string_view text) {
 }
 
 std::string JsonWithoutGithubCommands(std::string_view json) {
-  return absl::StrReplaceAll(json, {{"##[", "#\\u0023["}});
+  return absl::StrReplaceAll(absl::string_view(json.data(), json.size()),
+                             {{"##[", "#\\u0023["}});
 }
 
 }  // namespace wringer::reports

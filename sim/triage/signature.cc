@@ -227,7 +227,7 @@ bool Matches(const Signature& pattern, const Signature& signature) {
   // A crash in a function that the known one calls is another crash.
   const auto begins_with = [](Slice stack, Slice frames) {
     return absl::ConsumePrefix(&stack, frames) &&
-           (stack.empty() || stack.starts_with(kFrameSeparator));
+           (stack.empty() || absl::StartsWith(stack, kFrameSeparator));
   };
   return pattern.rule == signature.rule &&
          (!pattern.exit || pattern.exit == signature.exit) &&

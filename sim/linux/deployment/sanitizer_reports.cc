@@ -88,7 +88,7 @@ std::optional<SanitizerReport> SanitizerReader::Add(Nanos at, Slice line) {
   std::vector<std::string>& stack = open_report_->stack;
   if (const Slice function = FunctionInReport(line); !function.empty()) {
     stack.emplace_back(function);
-    const bool has_name = !function.contains("+0x");
+    const bool has_name = !absl::StrContains(function, "+0x");
     open_report_->own_frames.Add(has_name ? function : "", FileInReport(line),
                                  function);
   }

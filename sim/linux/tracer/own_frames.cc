@@ -3,14 +3,17 @@
 #include <algorithm>
 #include <span>
 
+#include "absl/strings/match.h"
+
 namespace wringer::sim {
 namespace {
 
 constexpr std::size_t kMaxOwnFrames = 3;
 
 bool StartsWithOneOf(Slice text, std::span<const Slice> prefixes) {
-  return std::ranges::any_of(
-      prefixes, [text](Slice prefix) { return text.starts_with(prefix); });
+  return std::ranges::any_of(prefixes, [text](Slice prefix) {
+    return absl::StartsWith(text, prefix);
+  });
 }
 
 bool DependsOnTheHost(Slice function, Slice file) {
@@ -22,8 +25,8 @@ bool DependsOnTheHost(Slice function, Slice file) {
   const Slice file_name = file.substr(file.rfind('/') + 1);
   if (StartsWithOneOf(file_name, kRuntimes)) return true;
   if (!function.empty()) return false;
-  return file.empty() ||
-         (file_name.contains(".so") && StartsWithOneOf(file, kHostDirectories));
+  return file.empty() || (absl::StrContains(file_name, ".so") &&
+                          StartsWithOneOf(file, kHostDirectories));
 }
 
 // A runtime that is linked statically has no file of its own. It has the names
