@@ -237,6 +237,11 @@ void Sweep::RepeatPassedRuns(const SweepEnd& end, SweepOutcome* outcome) {
       [&] { return end.tick("", next); });
 }
 
+void Sweep::RepeatInThisProcess() {
+  for (std::uint64_t n = 0; const auto run = plan_.At(n); ++n)
+    RunSeed(plan_.scenarios()[run->scenario], run->seed);
+}
+
 CapsuleSpec Sweep::OriginOf(const FailureBucket& bucket) const {
   CapsuleSpec origin;
   origin.signature = bucket.signature;

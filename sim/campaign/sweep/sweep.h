@@ -49,6 +49,9 @@ class Sweep {
   // Repeats some runs, saves the failures, and writes the summaries. Returns
   // kUnavailable if a file cannot be written.
   absl::StatusOr<SweepOutcome> Conclude(const SweepEnd& end);
+  // Makes all runs again without workers, for their side effects. REQUIRES: the
+  // plan is finite, and no run has killed its worker.
+  void RepeatInThisProcess();
 
  private:
   SwarmFlags FlagsOf(const PlannedScenario& planned) const;

@@ -89,7 +89,12 @@ absl::StatusOr<std::string> SweepUntilFailure(const sim::SweepOptions& options,
   // The seeds that did not run might have reached these.
   if (failed || is_one_seed) outcome.marks_missed.clear();
   if (failed) outcome.missed_steps.clear();
-  if (outcome.exit_code() == sim::kHeld) return "";
+  if (outcome.exit_code() == sim::kHeld) {
+    // The caller may check what the nodes have written to captured variables,
+    // or have assertions that only count their failures.
+    sweep.RepeatInThisProcess();
+    return "";
+  }
   // A unit test has no command line.
   outcome.replay_command_of = [](const sim::RunKey& run) {
     return absl::StrCat("WRINGER_SEED=", run.first);

@@ -78,8 +78,9 @@ class Simulation {
   // summary, with the shrunk failure and the path of its report, which stays
   // below $WRINGER_OUT or the temporary directory. $WRINGER_RERUNS is --reruns.
   //
-  // The nodes run in a child process, so the caller does not see what they
-  // write to captured variables. A failed GoogleTest assertion fails the run.
+  // The search runs in a child process. If it passes, each run is repeated in
+  // this one, so the caller sees what the nodes write to captured variables. A
+  // failed GoogleTest assertion fails the run.
   std::string FirstFailure(std::uint64_t seeds, Slice scenario = "") const;
   // Like `sweep`: generates no faults, and varies no settings.
   std::string FirstFailureAsWritten(std::uint64_t seeds, Slice scenario) const;

@@ -86,6 +86,18 @@ TEST(Library, AFailureHasTheShrunkStoryAndAReport) {
                                       "/report.html"));
 }
 
+TEST(Library, CallerSeesEachPassingRunOnceInCapturedVariables) {
+  int starts = 0;
+  const auto body = [&starts](Node& node) {
+    ++starts;
+    node.Always(true, "trivial");
+    node.Receive();
+  };
+  EXPECT_EQ(Simulation("s").Servers(1, body).FirstFailureAsWritten(3, kShort),
+            "");
+  EXPECT_EQ(starts, 3);
+}
+
 TEST(Library, UncaughtExceptionFailsTheRun) {
   const auto body = [](Node&) { throw std::runtime_error("oh no"); };
   const std::string failure = Simulation("s").Servers(2, body).FirstFailure(1);
