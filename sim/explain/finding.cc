@@ -93,7 +93,7 @@ std::string PathIn(const FindingLocation& place, Slice file) {
 }
 
 // WriteReports writes this file last.
-constexpr Slice kBugReportFile = "bug-report.md";
+constexpr char kBugReportFile[] = "bug-report.md";
 
 // `about` has the origin.
 Scenario CapsuleOf(const FinishedRun& run, CapsuleSpec about,
