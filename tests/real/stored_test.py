@@ -31,6 +31,7 @@ kScenarioFormat, and let sim/scenario/file/migration.cc add the old value to fil
 RENAMED = {r"balancer\.rest$": "balancer.cooldown", r"^cpu\.kib$": "cpu.per_kib", r"\.leader_says$": ".leader_log",
            r"\.ready\.says$": ".ready.log", r"\.spare_from$": ".exclude_faults", r"\.ship$": ".topology",
            r"^workload\.through$": "workload.protocol"}
+RENAMED_METRICS = {"can_read": "read_availability", "can_write": "write_availability", "settles": "convergence_time"}
 
 
 def setUpModule():
@@ -114,11 +115,15 @@ class Database(StoredTest):
 
 
 def in_todays_keys(settings):
-    """Settings that a release has resolved, as today's program prints the same meaning."""
+    """Settings that a release has resolved, as today's program spells them."""
     result = {}
     for path, value in settings.items():
         for old, new in RENAMED.items():
             path = re.sub(old, new, path)
+        if path == "seed" and int(str(value), 0) < 2**63:
+            value = int(str(value), 0)
+        if path in ("matrix.where", "matrix.best"):
+            value = [re.sub(r"\w+", lambda word: RENAMED_METRICS.get(word[0], word[0]), text) for text in value]
         result |= {path + "s": [value]} if path.endswith(":.volume") else {path: value}
     return result
 
@@ -146,6 +151,10 @@ class Simulator(StoredTest):
                               if then.get(path) != now.get(path)}, {}, CHANGED_MEANING)
 
         self.for_each("scenarios", check)
+
+    def test_guests_of_0_3_start_in_the_order_of_their_groups(self):
+        settings = stored.resolved_settings(WRINGER, RELEASES["0.3.0"][0] / "bundle" / "capsule.toml")
+        self.assertEqual([settings[f"guests.{group}:.depends_on"] for group in (0, 1)], [[], ["db"]])
 
     def test_saved_failures_show_their_violation(self):
         def check(file, violation, _):
