@@ -26,9 +26,9 @@ using wire::Outcome;
 class ApplierTest : public ::testing::Test {
  protected:
   ~ApplierTest() override { node_.Kill(); }
-  std::unique_ptr<Replica> NewReplica(ReplicaOptions options = {}) {
+  std::unique_ptr<ApplierRig> NewReplica(ReplicaOptions options = {}) {
     options.engine.journal = false;
-    return std::make_unique<Replica>(&node_, options);
+    return std::make_unique<ApplierRig>(&node_, options);
   }
   static absl::Status Audit(storage::StorageEngine& engine) {
     return AuditState(&engine, /*has_log=*/true, [](Slice, Slice) {});
@@ -114,7 +114,7 @@ TEST_F(ApplierTest, AuditDetectsDataThatDoesNotMatchTheDigest) {
 }
 
 // Executes a batch, as the entry after the last one.
-void WriteBatchOf(Replica& replica, std::uint64_t seq,
+void WriteBatchOf(ApplierRig& replica, std::uint64_t seq,
                   const std::vector<txn::Op>& ops) {
   std::string batch;
   txn::EncodeBatch({.expects = {}, .ops = ops}, &batch);
@@ -294,7 +294,7 @@ class SnapshotTest : public ApplierTest {
     node_.Wait(kMillisecond);
   }
   // Reads the whole snapshot of `from` in parts of `part_bytes`.
-  Stream ReadAll(Replica& from, std::size_t part_bytes) {
+  Stream ReadAll(ApplierRig& from, std::size_t part_bytes) {
     SnapshotSender sender(node_.env(), &from.engine, &from.host);
     sender.Start();
     Stream stream;
@@ -320,13 +320,13 @@ class SnapshotTest : public ApplierTest {
     sender.Stop();
     return stream;
   }
-  static void Fill(Replica& replica, std::uint64_t writes) {
+  static void Fill(ApplierRig& replica, std::uint64_t writes) {
     replica.Write(OpKind::kRegisterSession, 1, "", "");
     for (std::uint64_t seq = 2; seq < 2 + writes; ++seq) {
       replica.Write(OpKind::kPut, seq, "k" + std::to_string(seq), "value");
     }
   }
-  void Feed(Replica& to, const Stream& stream, std::size_t part_bytes,
+  void Feed(ApplierRig& to, const Stream& stream, std::size_t part_bytes,
             bool diverged = false) {
     SnapshotReceiver receiver(to.options_, node_.env(), &to.engine, &to.applier,
                               &to.host);
@@ -610,10 +610,10 @@ TEST_F(SnapshotTest, AnIncompleteSnapshotIsReleased) {
   // Time passes only while some event is pending.
   node_.Run([this] { node_.env()->fibers->Sleep(3600 * kSecond); }, 0);
   // Their timers and fibers live until the end of the test.
-  std::vector<std::unique_ptr<Replica>> replicas;
+  std::vector<std::unique_ptr<ApplierRig>> replicas;
   std::deque<SnapshotReceiver> receivers;
   for (const bool catches_up : {false, true}) {
-    Replica* const to = replicas.emplace_back(NewReplica()).get();
+    ApplierRig* const to = replicas.emplace_back(NewReplica()).get();
     SnapshotReceiver& receiver = receivers.emplace_back(
         to->options_, node_.env(), &to->engine, &to->applier, &to->host);
     receiver.Start();

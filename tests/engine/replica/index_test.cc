@@ -30,7 +30,7 @@ class IndexTest : public ::testing::Test {
   IndexTest() {
     ReplicaOptions options;
     options.engine.journal = false;
-    replica_ = std::make_unique<Replica>(&node_, options);
+    replica_ = std::make_unique<ApplierRig>(&node_, options);
     replica_->Write(OpKind::kRegisterSession, ++seq_, "", "");
   }
   ~IndexTest() override { node_.Kill(); }
@@ -127,7 +127,7 @@ class IndexTest : public ::testing::Test {
   }
 
   fakes::TestNode node_{nullptr};
-  std::unique_ptr<Replica> replica_;
+  std::unique_ptr<ApplierRig> replica_;
   std::uint64_t seq_ = 0;
   RandomDraw draw_{1, 1};
 };

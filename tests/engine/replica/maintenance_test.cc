@@ -35,7 +35,7 @@ class MaintenanceTest : public ::testing::Test {
   fakes::FakeDisk disk;
   fakes::TestNode node{&disk};
   ReplicaOptions options = WithoutJournal();
-  Replica replica{&node, options};
+  ApplierRig replica{&node, options};
   Maintenance maintenance{options,      node.env(),       &replica.engine,
                           &replica.log, &replica.applier, &replica.host};
 };

@@ -159,9 +159,9 @@ class RecordingHost : public Host {
 };
 
 // One replica's applier with its log, engine and host.
-class Replica {
+class ApplierRig {
  public:
-  Replica(fakes::TestNode* node, ReplicaOptions options)
+  ApplierRig(fakes::TestNode* node, ReplicaOptions options)
       : node_(node), options_(std::move(options)) {
     node_->Run([&] {
       WR_CHECK(engine.Open().ok());

@@ -9,17 +9,20 @@
 namespace wringer::sim {
 namespace {
 
-Signature Assertion(const std::string& name) {
+Signature AssertionSignature(const std::string& name) {
   return {.rule = "safety/always", .name = name};
 }
 
 // Each letter is a false assertion. "a" and "b" are known, "c" may accompany
 // "b", and "w" is waived.
 RunRecord Classified(Slice letters) {
-  const KnownFailure known[] = {
-      {"a.toml", {"", {}, {Assertion("a")}}},
-      {"b.toml",
-       {"", {}, {Assertion("b"), {"liveness/halt"}, Assertion("c")}}}};
+  const KnownFailure known[] = {{"a.toml", {"", {}, {AssertionSignature("a")}}},
+                                {"b.toml",
+                                 {"",
+                                  {},
+                                  {AssertionSignature("b"),
+                                   {"liveness/halt"},
+                                   AssertionSignature("c")}}}};
   Verdict verdict;
   verdict.expected = "safety/lost-ack";
   verdict.expected_seen = !letters.empty();
@@ -45,8 +48,8 @@ TEST(ClassifyFailure, RunIsKnownIfAllViolationsMatchKnownFailures) {
 TEST(ClassifyFailure, UsesFirstUnknownViolationAsTheSignature) {
   const RunRecord record = Classified("axbyxy");
   EXPECT_EQ(record.verdict, RunVerdict::kFailed);
-  EXPECT_EQ(record.signature, Assertion("x"));
-  EXPECT_EQ(record.also, std::vector{Assertion("y")});
+  EXPECT_EQ(record.signature, AssertionSignature("x"));
+  EXPECT_EQ(record.also, std::vector{AssertionSignature("y")});
   EXPECT_TRUE(record.known.empty());
   EXPECT_EQ(Classified("").signature.rule, kViolationNotSeen);
 }

@@ -19,16 +19,16 @@
 namespace wringer::sim {
 namespace {
 
-using Settings = std::map<std::string, std::string>;
+using SettingsByKey = std::map<std::string, std::string>;
 using Reasons = std::map<std::string, Slice>;
 
 // The settings of the design and its world, as "table.key", with their values.
 // Inline tables are split up, too.
-Settings SettingsOf(const Scenario& scenario) {
+SettingsByKey SettingsOf(const Scenario& scenario) {
   const std::set<Slice> kTables = {"cluster",  "storage", "wal",  "replication",
                                    "overload", "network", "disk", "clocks",
                                    "cpu",      "workload"};
-  Settings settings;
+  SettingsByKey settings;
   const std::string text = DumpScenario(scenario);
   Slice table;
   for (const Slice line : absl::StrSplit(text, '\n')) {

@@ -9,7 +9,7 @@ namespace {
 using reports::OpIndex;
 using reports::OpKind;
 
-class Recorder : public testing::Test {
+class RecordedCalls : public testing::Test {
  protected:
   OpIndex Begin(OpKind kind) {
     return calls_.Begin(NodeId(kClientNodeBase + 1), kind, "k");
@@ -25,14 +25,14 @@ class Recorder : public testing::Test {
   CallRecorder calls_{&world_, &history_, /*max_value_size=*/4096};
 };
 
-TEST_F(Recorder, PendingDeleteExplainsAReadOfAMissingValue) {
+TEST_F(RecordedCalls, PendingDeleteExplainsAReadOfAMissingValue) {
   calls_.EndAsAbandoned(Begin(OpKind::kDelete));
   const OpIndex pending = Begin(OpKind::kDelete);
   calls_.EndAsFailed(Begin(OpKind::kDelete), kNoNode, "refused");
   EXPECT_EQ(TagOfRead(""), history_.op(pending).op_id);
 }
 
-TEST_F(Recorder, PaddedValuesVaryInSizeAndIdentifyTheirWrite) {
+TEST_F(RecordedCalls, PaddedValuesVaryInSizeAndIdentifyTheirWrite) {
   std::size_t small = 0;
   std::size_t large = 0;
   for (int i = 0; i < 100; ++i) {

@@ -22,7 +22,7 @@ using Faults = std::vector<FaultSpec>;
 constexpr std::uint64_t kFirstSeed = kLastProbe + 1;
 constexpr std::uint64_t kSeeds = 400;
 
-Scenario Cluster(std::uint32_t nodes, Nanos length = 10 * kSecond) {
+Scenario ScenarioOfCluster(std::uint32_t nodes, Nanos length = 10 * kSecond) {
   Scenario scenario;
   scenario.cluster.nodes = nodes;
   scenario.run.length = length;
@@ -55,7 +55,8 @@ std::vector<Site> UsualSites() {
 // A system, and the faults that its seeds get.
 struct Subject {
   explicit Subject(std::uint32_t nodes, Nanos length = 10 * kSecond)
-      : scenario(Cluster(nodes, length)), facts(ProgramFacts(scenario)) {}
+      : scenario(ScenarioOfCluster(nodes, length)),
+        facts(ProgramFacts(scenario)) {}
 
   Faults Of(std::uint64_t seed, Slice feature = "") const {
     return DrawTimeline({seed, scenario, facts, sites, beyond}, feature)
@@ -451,7 +452,7 @@ TEST(FaultPatterns, HealOldLeaderPartitionAfterAnElection) {
   int swaps = 0;
   for (std::uint64_t seed = 0; seed < 300; ++seed) {
     std::map<std::string, FaultSpec> by_id;
-    for (const FaultSpec& fault : PatternsOf(seed, Cluster(3))) {
+    for (const FaultSpec& fault : PatternsOf(seed, ScenarioOfCluster(3))) {
       by_id[fault.id] = fault;
       if (fault.kind != FaultKind::kHeal) continue;
       ++swaps;
@@ -465,7 +466,7 @@ TEST(FaultPatterns, HealOldLeaderPartitionAfterAnElection) {
 TEST(FaultPatterns, KillNodesEarlyInAPartition) {
   int seeds = 0;
   for (std::uint64_t seed = 0; seed < 400; ++seed) {
-    const auto faults = PatternsOf(seed, Cluster(3));
+    const auto faults = PatternsOf(seed, ScenarioOfCluster(3));
     seeds += std::ranges::any_of(faults, [&](const FaultSpec& cut) {
       return cut.kind == FaultKind::kPartition &&
              std::ranges::any_of(faults, [&](const FaultSpec& death) {
@@ -481,7 +482,7 @@ TEST(FaultPatterns, KillNodesEarlyInAPartition) {
 TEST(FaultPatterns, RestartAllNodesExceptTheIsolatedOne) {
   int seeds = 0;
   for (std::uint64_t seed = 0; seed < 400; ++seed) {
-    const auto faults = PatternsOf(seed, Cluster(5));
+    const auto faults = PatternsOf(seed, ScenarioOfCluster(5));
     seeds += std::ranges::any_of(faults, [&](const FaultSpec& cut) {
       if (cut.partition.isolate.empty() || cut.trigger.at == 0) return false;
       std::set<NodeId> restarted;
@@ -504,7 +505,8 @@ TEST(FaultPatterns, SomeSeedsUseCrashesButNoPowerLosses) {
   int only_crashes = 0;
   for (std::uint64_t seed = 0; seed < 2000; ++seed) {
     std::map<FaultKind, int> deaths;
-    for (const FaultSpec& fault : PatternsOf(seed, Cluster(3, 60 * kSecond))) {
+    for (const FaultSpec& fault :
+         PatternsOf(seed, ScenarioOfCluster(3, 60 * kSecond))) {
       if (StopsNodes(fault.kind)) ++deaths[fault.kind];
     }
     only_crashes += deaths.size() == 1 && deaths[FaultKind::kCrash] >= 8;
@@ -514,7 +516,7 @@ TEST(FaultPatterns, SomeSeedsUseCrashesButNoPowerLosses) {
 
 TEST(FaultPatterns, DelaySingleMessagesOnlyIfNetworkMayReorder) {
   const auto seeds_with_stragglers = [](MessageOrder order) {
-    Scenario s = Cluster(3);
+    Scenario s = ScenarioOfCluster(3);
     s.network.order = order;
     int count = 0;
     for (std::uint64_t seed = 0; seed < 100; ++seed) {

@@ -65,7 +65,7 @@ INSTANTIATE_TEST_SUITE_P(Materialise, EveryDesign,
                          });
 
 // One feature that a list must repeat exactly.
-struct Feature {
+struct FeatureCase {
   const char* name;
   void (*add)(Scenario*);
 };
@@ -80,7 +80,7 @@ FaultSpec FaultOn(const char* id, FaultKind kind, Nanos at, Target target) {
   return fault;
 }
 
-constexpr Feature kFeatures[] = {
+constexpr FeatureCase kFeatures[] = {
     {"AnOpenLoop",
      [](Scenario* s) {
        s->workload.pace = {PaceSpec::Kind::kOpen, {0, 0}, 300};
@@ -155,7 +155,7 @@ constexpr Feature kFeatures[] = {
      }},
 };
 
-class EveryFeature : public testing::TestWithParam<Feature> {};
+class EveryFeature : public testing::TestWithParam<FeatureCase> {};
 
 TEST_P(EveryFeature, ExplicitScriptReproducesTheRandomRun) {
   Scenario scenario;

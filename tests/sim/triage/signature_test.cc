@@ -45,10 +45,10 @@ TEST(FailureSignature, ProcessExitUsesStatusAndStackOrLastLogLine) {
 }
 
 TEST(FailureSignature, LostWriteUsesCauseButNotFileOrOffset) {
-  using Fate = LostValue::Fate;
-  EXPECT_EQ(TextOf(Lost(Fate::kKeptFirst)),
-            TextOf(Lost(Fate::kKeptLast, "/snapshot")));
-  EXPECT_NE(TextOf(Lost(Fate::kKept)), TextOf(Lost(Fate::kUnsynced)));
+  EXPECT_EQ(TextOf(Lost(LostValue::Fate::kKeptFirst)),
+            TextOf(Lost(LostValue::Fate::kKeptLast, "/snapshot")));
+  EXPECT_NE(TextOf(Lost(LostValue::Fate::kKept)),
+            TextOf(Lost(LostValue::Fate::kUnsynced)));
 }
 
 TEST(FailureSignature, ExactPatternMatchesOnlyItsOwnFailure) {

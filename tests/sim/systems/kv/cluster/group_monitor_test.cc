@@ -22,7 +22,7 @@ struct Listener final : GroupListener {
   int roles = 0;
 };
 
-struct Recorder final : Oracle {
+struct RecordingOracle final : Oracle {
   void OnDeath(const NodeCrashEvent& death) override {
     wiped.push_back(death.disk_wiped);
   }
@@ -64,7 +64,7 @@ TEST(GroupMonitor, TracksCurrentAndPreviousLeaderByTerm) {
 
 TEST(GroupMonitor, TermReuseIsExcusedOnlyByLaterUndetectedDataLoss) {
   Listener listener;
-  Recorder observer;
+  RecordingOracle observer;
   GroupMonitor watch({.group = kFirstDataGroup}, &listener);
   watch.AddObserver(&observer);
   const auto lead = [&](NodeId node, std::uint64_t term) {
@@ -92,7 +92,7 @@ TEST(GroupMonitor, TermReuseIsExcusedOnlyByLaterUndetectedDataLoss) {
 
 TEST(GroupMonitor, ReplicaThatDiscardsItsLogCountsAsWiped) {
   Listener listener;
-  Recorder observer;
+  RecordingOracle observer;
   GroupMonitor watch({.group = kFirstDataGroup}, &listener);
   watch.AddObserver(&observer);
   // Damage leaves the log as it is; after a divergence the log goes as well.
@@ -107,7 +107,7 @@ TEST(GroupMonitor, ReplicaThatDiscardsItsLogCountsAsWiped) {
 
 TEST(GroupMonitor, CorruptReplicaWithoutALogCountsAsWiped) {
   Listener listener;
-  Recorder observer;
+  RecordingOracle observer;
   GroupMonitor watch({.group = kFirstDataGroup, .has_log = false}, &listener);
   watch.AddObserver(&observer);
   watch.OnStateLost(kOne, absl::DataLossError("bad page"));
@@ -118,7 +118,7 @@ TEST(GroupMonitor, CorruptReplicaWithoutALogCountsAsWiped) {
 
 TEST(GroupMonitor, ViewObserversReceiveOnlyViewChanges) {
   Listener listener;
-  Recorder viewer;
+  RecordingOracle viewer;
   GroupMonitor watch({.group = kClusterGroup}, &listener);
   watch.AddViewObserver(&viewer);
   watch.OnRoleChanged(Leads(kOne, 1));

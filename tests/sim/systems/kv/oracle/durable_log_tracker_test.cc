@@ -10,7 +10,7 @@ namespace wringer::sim {
 namespace {
 
 constexpr NodeId kFirst{1};
-constexpr NodeId kSecond{2};
+constexpr NodeId kSecondNode{2};
 
 LogPosition Entry(std::uint64_t term, std::uint64_t index) {
   return {Term(term), LogIndex(index)};
@@ -29,7 +29,7 @@ class HeldLogsTest : public testing::Test, public FakeProbe {
                       .entries = &entries});
   }
 
-  DurableLogTracker logs_{{kFirst, kSecond}, this};
+  DurableLogTracker logs_{{kFirst, kSecondNode}, this};
 };
 
 TEST_F(HeldLogsTest, CountsEntryAsACopyOnlyOnceDurable) {
@@ -69,10 +69,10 @@ TEST_F(HeldLogsTest, DurableEntryImpliesEarlierTermsAreDurable) {
 
 TEST_F(HeldLogsTest, SnapshotCoversAllEarlierEntries) {
   logs_.OnSnapshotInstalled(
-      {.node = kSecond, .incarnation = {}, .position = Entry(4, 9)});
-  EXPECT_TRUE(logs_.Holds(kSecond, Entry(2, 5)));
-  EXPECT_TRUE(logs_.Holds(kSecond, Entry(4, 9)));
-  EXPECT_FALSE(logs_.Holds(kSecond, Entry(4, 10)));
+      {.node = kSecondNode, .incarnation = {}, .position = Entry(4, 9)});
+  EXPECT_TRUE(logs_.Holds(kSecondNode, Entry(2, 5)));
+  EXPECT_TRUE(logs_.Holds(kSecondNode, Entry(4, 9)));
+  EXPECT_FALSE(logs_.Holds(kSecondNode, Entry(4, 10)));
 }
 
 }  // namespace
