@@ -682,8 +682,8 @@ TEST(ClusterFaults, AckBeforeSyncIsDetectedAfterPowerLoss) {
   EXPECT_TRUE(caught) << texts;
 }
 
-FaultSpec Change(const char* id, MembershipAction action, std::uint32_t node,
-                 Nanos at) {
+FaultSpec MembershipChangeAt(const char* id, MembershipAction action,
+                             std::uint32_t node, Nanos at) {
   FaultSpec change =
       At(id, FaultKind::kMembership, at, {Target::Node(NodeId(node))});
   change.membership_action = action;
@@ -700,10 +700,10 @@ TEST(ClusterFaults, MembershipChangeAffectsOnlyTheNamedNodes) {
   scenario.run.length = 2 * kSecond;
   using Action = MembershipAction;
   scenario.faults.timeline = {
-      Change("remove", Action::kRemove, 5, 600 * kMillisecond),
-      Change("learn", Action::kAddLearner, 4, 800 * kMillisecond),
-      Change("again", Action::kAddLearner, 4, 1000 * kMillisecond),
-      Change("add", Action::kAdd, 5, 1200 * kMillisecond)};
+      MembershipChangeAt("remove", Action::kRemove, 5, 600 * kMillisecond),
+      MembershipChangeAt("learn", Action::kAddLearner, 4, 800 * kMillisecond),
+      MembershipChangeAt("again", Action::kAddLearner, 4, 1000 * kMillisecond),
+      MembershipChangeAt("add", Action::kAdd, 5, 1200 * kMillisecond)};
   const RunResult result = MustRun(scenario);
   ExpectHealthy(result);
   const auto& entries = result.ledger.entries();
