@@ -10,7 +10,8 @@
 # with its flags. The PARTS remain as targets that link it. Their file-local names
 # must differ, and they must be in the same layers (tests/lint/CMakeLists.txt).
 # tests/lint reads whole archives, so a library that may call the host and one that
-# may not are never in one unit.
+# may not are never in one unit. Neither are sim_triage and sim_report: each has its
+# own DurationText, and one would silently hide the other.
 function(wringer_unit library)
   set_property(GLOBAL APPEND PROPERTY WR_UNITS ${library})
   set_property(GLOBAL PROPERTY WR_PARTS_OF_${library} ${ARGN})
@@ -53,8 +54,8 @@ wringer_unit(reports_history reports_stats)
 wringer_unit(reports_check reports_transactions)
 wringer_unit(reports_render reports_report reports_exchanges reports_compare)
 
-wringer_unit(sim_verdict sim_record sim_workloads sim_black_box sim_explain)
-wringer_unit(sim_report sim_triage sim_finding sim_campaign sim_sweep)
+wringer_unit(sim_verdict sim_record sim_workloads sim_black_box)
+wringer_unit(sim_report sim_finding sim_campaign sim_sweep)
 
 wringer_unit(sim_design sim_kv_scenario sim_kv_check sim_swarm)
 wringer_unit(sim_oracle sim_workload)
