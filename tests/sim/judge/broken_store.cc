@@ -190,7 +190,8 @@ int main(int argc, char** argv) {
   return Simulation("store")
       .Servers(3,
                [bug](Node& node) {
-                 if (bug == "uses-rand") node.Sleep(std::rand() % kMillisecond);
+                 static Nanos starts = 0;
+                 if (bug == "uses-global") node.Sleep(++starts);
                  Server(&node, bug).Serve();
                })
       .StoreClients(3,

@@ -110,7 +110,7 @@ class BrokenProcess(WithStore):
         self.assertEqual([fault["do"] for fault in small["faults"]["timeline"]], ["crash"])
 
     def test_two_runs_that_differ_are_reported_with_their_first_difference(self):
-        done = self.call("run", "", "--seed", 1, "--twice", bug="uses-rand")
+        done = self.call("run", "", "--seed", 1, "--twice", bug="uses-global")
         self.assertEqual(done.returncode, 3, done.stdout + done.stderr)
         self.assertRegex(done.stdout, "(?s)not deterministic.*first diff")
 

@@ -132,12 +132,12 @@ def judge(program, system, cell):
 
 
 def notices_nondeterminism(broken_store):
-    """A sweep replays some passing seeds, so code that calls rand() must not pass."""
+    """A sweep replays some passing seeds, so code that keeps state in a global must not pass."""
     with tempfile.TemporaryDirectory() as directory:
         done = subprocess.run([broken_store, "fuzz", "--seeds", "1..4"], check=False, cwd=directory,
-                              capture_output=True, text=True, env=dict(os.environ, BUG="uses-rand"))
+                              capture_output=True, text=True, env=dict(os.environ, BUG="uses-global"))
     right = done.returncode != 0 and "determin" in done.stdout + done.stderr
-    print("ok    library, uses-rand" if right else f"WRONG library, uses-rand: {done.stdout}{done.stderr}")
+    print("ok    library, uses-global" if right else f"WRONG library, uses-global: {done.stdout}{done.stderr}")
     return right
 
 
