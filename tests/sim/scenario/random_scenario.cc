@@ -396,7 +396,7 @@ void DrawFaults(Draw* d, Scenario* s) {
   }
   if (d->Coin()) {
     RandomFaultsSpec& r = s->faults.random.emplace();
-    r.gap = d->RangeIn<Nanos>(1, kSecond);
+    r.gap = d->RangeIn<Nanos>(s->run.length / 1'000'000 + 1, kSecond);
     r.at_most = {{false, 9}, 100, 9};
     r.crash = {d->Small(1, 9), d->RangeIn<Nanos>(0, kSecond)};
     r.partition.shapes = d->Flags<PartitionShapes>();
