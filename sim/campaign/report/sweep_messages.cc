@@ -74,8 +74,9 @@ void AddOutcomeNotes(const SweepOutcome& o, const PlannedScenario& planned,
     }
   }
   if (!limits.empty()) {
-    const std::uint64_t judged =
-        ran->second.runs - ran->second.inconclusive - ran->second.untested;
+    // A known failure may have ended its run early.
+    const std::uint64_t judged = ran->second.runs - ran->second.inconclusive -
+                                 ran->second.untested - ran->second.known;
     notes->push_back(
         absl::StrCat(prefix, absl::StrJoin(limits, ", "),
                      held ? " held in " : " judged in ", Plural(judged, "run"),

@@ -167,6 +167,7 @@ ParseResult Sweep::ScenarioOf(const PlannedScenario& planned,
 }
 
 RunRecord Sweep::RunSeed(const PlannedScenario& planned, std::uint64_t seed) {
+  JobIsOverdue();  // so that a short limit does not kill the generator
   const std::int64_t began = CpuNanosWithChildren();
   ParseResult run = ScenarioOf(planned, seed);
   if (!run.ok()) return RecordOfStartFailure(run.diagnostics[0].message);

@@ -210,7 +210,7 @@ class KnownFailures(Project):
         self.write("s.toml", "seed = 7\n" + BROKEN + '[expect]\nlatency.p99 = "10s"\n')
         test_util.wringer("fuzz", "s.toml", "--seeds", "1..1", "--reruns", "0", cwd=self.folder)
         notes = json.loads(pathlib.Path(self.latest("summary.json")).read_text(encoding="utf-8"))["notes"]
-        self.assertIn("expect.latency: not judged under generated faults", notes)
+        self.assertIn("expect.latency judged in 0 runs as written; not judged under generated faults", notes)
 
 
 if __name__ == "__main__":
