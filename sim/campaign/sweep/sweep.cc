@@ -87,6 +87,17 @@ std::string RepeatCommandLine(const SweepOptions& options,
   return line;
 }
 
+// True if the scenario is a kept failure, or has one that fails in this way.
+bool IsKeptAlready(const SeedPlan& plan, const Tally& tally,
+                   const PlannedScenario& planned, const Signature& signature) {
+  const FailureBucket& all = tally.buckets.at(FailureName(signature));
+  return planned.is_kept() ||
+         absl::c_any_of(all.scenarios, [&](const auto& place) {
+           return absl::c_linear_search(
+               plan.Find(place.first)->parent_scenarios, planned.file());
+         });
+}
+
 absl::Status WriteSummaries(const SweepOptions& options,
                             const ResultsDir& results,
                             const SweepOutcome& outcome) {
@@ -285,16 +296,8 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
   const std::string reference =
       end.reference(failure->name, failure->directory);
   failure->replay_command = absl::StrCat(ProgramName(), " replay ", reference);
-  const auto is_kept = [&](const auto& place) {
-    const PlannedScenario& other = *plan_.Find(place.first);
-    return other.is_kept() &&
-           (&other == &planned ||
-            absl::c_linear_search(other.parent_scenarios, planned.file()));
-  };
   if (bucket.signature.rule != kViolationNotSeen &&
-      absl::c_none_of(
-          campaign_.tally().buckets.at(FailureName(bucket.signature)).scenarios,
-          is_kept)) {
+      !IsKeptAlready(plan_, campaign_.tally(), planned, bucket.signature)) {
     failure->keep_command =
         absl::StrCat(ProgramName(), " keep ", reference, " --known");
   }

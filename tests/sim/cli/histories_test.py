@@ -282,7 +282,7 @@ class Histories(test_util.InScratch):
             for code, offsets in (PASS, (2, 3, 0, 1)), (FAIL, (0, 1, 2, 3)):
                 lines = edn(("txn", "[[:append :x 1]]", "[[:append :x 1]]"), ("txn", "[[:r :x nil]]", "[[:r :x []]]"))
                 self.expect(code, "".join(f"{{:time {notation(start + offset)} :process {i // 2}{line[11:]}\n"
-                                          for i, (offset, line) in enumerate(zip(offsets, lines.splitlines()))))
+                                          for i, (offset, line) in enumerate(zip(offsets, lines.splitlines(), strict=False))))
 
     def test_field_that_cannot_be_read_is_rejected(self):
         for time in '"noon"', '"2026-02-30T10:00:00Z"', '"2026-05-01T10:00:00 CET"', ":now", "[1]", "true", "##NaN", "1/2":

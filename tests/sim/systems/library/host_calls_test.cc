@@ -141,7 +141,7 @@ TEST(HostCalls, OrdinaryCodeAndLoggingAreAllowed) {
         std::tm parts{};
         localtime_r(&now, &parts);
         std::fprintf(stderr, "%d %s\n", parts.tm_year, kInitialized.c_str());
-        std::cerr << "line" << std::endl;
+        std::cerr << "line\n" << std::flush;
         std::ofstream("/dev/null") << "discarded";
       }),
       "");
