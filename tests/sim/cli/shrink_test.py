@@ -345,16 +345,18 @@ class Shrink(Cli):
                             "--no-probe", "-o", self.path("small.toml"))
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
-    def test_shrunk_scenario_that_fails_to_load_is_reported_as_unverified(self):
+    def test_shrunk_scenario_that_would_not_load_replaces_no_file(self):
         # The file repeats the name of a fault in its comment, so it gets larger
         # than a scenario may be.
         with open(self.path("big.toml"), "w", encoding="utf-8") as file:
             file.write(DEAD.replace('"fire"', '"' + "f" * (3 << 20) + '"'))
+        earlier = pathlib.Path(self.path("small.toml"))
+        earlier.write_text("an earlier result", encoding="utf-8")
         done = self.wringer("shrink", self.path("big.toml"), "--for", "3s",
-                            "--no-probe", "--json")
+                            "--no-probe", "-o", earlier)
         self.assertEqual(done.returncode, 4, done.stderr[:500])
         self.assertIn("larger than 4 MiB", done.stderr)
-        self.assertFalse(json.loads(done.stdout)["verified"])
+        self.assertEqual(earlier.read_text(encoding="utf-8"), "an earlier result")
 
     def test_shrunk_scenario_is_written_next_to_the_replay_file(self):
         capsule = self.capsule()

@@ -27,7 +27,7 @@ class Doctor(InScratch):
                      "fault partition", "fault bit-rot", "fault membership"):
             self.assertIn(name, good)
         self.assertEqual(
-            sum(c["name"].startswith("fault ") for c in doc["checks"]), 27)
+            sum(c["name"].startswith("fault ") for c in doc["checks"]), 28)
 
     def test_golden_digests_are_checked_outside_a_source_checkout(self):
         done = wringer("doctor", cwd=self.folder)
