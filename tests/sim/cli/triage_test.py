@@ -134,7 +134,7 @@ class Buckets(Triage):
         def buckets(first, second):
             scenarios = [self.shell(f"sleep 1; printf '%b\\n' \"{text}\"; exit 1", name=f"{i}.toml")
                          for i, text in enumerate((first, second))]
-            return len(self.buckets(*scenarios, *ONE_SEED))
+            return len({bucket["fingerprint"] for bucket in self.buckets(*scenarios, *ONE_SEED)})
         for template, first, second, expected in (
                 ("thread main panicked at src/raft.rs:{}:5:\\ncalled unwrap() on None", 10, 733, 2),
                 ("Assertion failed at db.c:{}", 120, 877, 2),
@@ -220,15 +220,14 @@ class Buckets(Triage):
         self.assertEqual(self.new_signatures(*known, "options.bug.value=rename-unsynced")[0]["fate"], "unsynced-name")
 
     def test_most_severe_run_is_saved_as_the_example_of_a_failure(self):
-        # The second scenario has more events, and its node never returns to service.
-        known = "sleep 0.5; echo WRINGER always false it holds; exec sleep 99"
-        mild = self.shell(known, name="mild.toml")
+        # In about half of the runs, the node never returns to service. These have more events.
         text = SHELL % ('faults.timeline = [{ at = "1s", do = "crash", node = "n1", for = "1ms" }]',
-                        "[ -e second ] && exec sleep 999; touch second; echo ready; " + known)
-        severe = self.write("severe.toml", text + 'ready = { log = "ready" }\n')
-        bucket, = self.buckets(mild, severe, "--seeds", "1..1")
-        self.assertEqual([example["scenario"] for example in bucket["examples"]], [severe, mild])
-        self.assertIn("ready", self.found("capsule.toml").read_text(encoding="utf-8"))
+                        "[ -e second ] && [ $(od -An -N1 -tu1 /dev/urandom) -lt 128 ] && exec sleep 999; touch second; "
+                        "echo ready; sleep 0.5; echo WRINGER always false it holds; exec sleep 99")
+        bucket, = self.buckets(self.write("s.toml", text + 'ready = { log = "ready" }\n'), "--seeds", "1..12")
+        outage = bucket["also"][0]
+        self.assertLess(outage["count"], bucket["count"])
+        self.assertIn(outage["signature"]["rule"], [one["id"] for one in self.verdict(self.found("capsule.toml"))["violations"]])
 
     def test_known_panic_does_not_mask_a_new_panic_in_the_same_run(self):
         script = "[ -e second ] && { sleep 0.1; %s; }; touch second; sleep 1; echo 'panic: known'; exit 2"
@@ -238,8 +237,8 @@ class Buckets(Triage):
         self.assertEqual(new["log"], "panic: fresh")
 
     def test_file_targeted_by_the_fault_does_not_change_the_signature(self):
-        bucket, = self.buckets(*(self.shell(PAIRS, STRIKE % f"{pair}.tmp", f"{pair}.toml") for pair in "ab"), *ONE_SEED)
-        self.assertEqual((bucket["signature"], bucket["count"]), ({"rule": "safety/always", "name": "files match"}, 2))
+        buckets = self.buckets(*(self.shell(PAIRS, STRIKE % f"{pair}.tmp", f"{pair}.toml") for pair in "ab"), *ONE_SEED)
+        self.assertEqual([bucket["signature"] for bucket in buckets], 2 * [{"rule": "safety/always", "name": "files match"}])
 
     def test_outage_signature_contains_the_first_previously_unseen_log_line(self):
         bucket, = self.buckets(TORN, "--seeds", "1..3")
