@@ -6,6 +6,7 @@
 #
 # A test that is not listed has an executable of its own. That is for tests that
 # depend on the whole process: its memory, or the systems and functions that it links.
+# It is also for a test with cases in headers, which all tests of a program would run.
 
 wringer_test_program(
   engine_tests engine_base_test engine_client_test engine_env_contract_test
@@ -14,7 +15,7 @@ wringer_test_program(
 wringer_test_program(
   engine_storage_tests engine_log_store_crash_test engine_log_store_test
   engine_log_store_world_test engine_storage_crash_test engine_storage_lsm_test
-  engine_storage_test engine_wal_crash_test engine_wal_test)
+  engine_wal_crash_test engine_wal_test)
 wringer_test_program(
   engine_replication_tests engine_config_service_test engine_failure_detector_test
   replication_property_test replication_protocol_data_test replication_test)
