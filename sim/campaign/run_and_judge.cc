@@ -111,9 +111,7 @@ void ListRules(const RunResult& result, const Verdict& verdict,
   for (const auto& [rule, was] : tested) {
     record->checks.emplace_back(Info(rule).id, was ? 1 : 0);
   }
-  record->slow = absl::c_any_of(
-      result.liveness.outages,
-      [](const Outage& outage) { return outage.only_poor_performance; });
+  record->slow = verdict.slow;
   for (const Invariant& one : result.invariants) {
     if (one.rule != Rule::kSometimes) {
       record->assertions.emplace_back(

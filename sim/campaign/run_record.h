@@ -94,7 +94,7 @@ struct RunRecord {
   // scenario.
   std::string untested;
   // The run had an outage that was no violation, because it ends in a fair
-  // world (sim/harness/fair_world.h).
+  // world (sim/harness/liveness/fair_world.h).
   bool slow = false;
   // The rules that applied to the run, by id (sim/scenario/rules). The count is
   // 1 if the run really tested the rule, and 0 otherwise.

@@ -21,6 +21,7 @@
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/streams.h"
+#include "sim/harness/liveness/outage_facts.h"
 
 namespace wringer::sim {
 namespace {
@@ -32,6 +33,8 @@ using reports::ShortDuration;
 using reports::VerdictLine;
 
 constexpr std::size_t kKeysShown = 8;
+// By RequestKind.
+constexpr const char* kRequestPlurals[] = {"writes", "deletes", "compare-and-sets", "reads", "scans", "transactions"};
 constexpr char kShortEndingText[] =
     "not checked: the run has a short ending (run.ending)";
 
@@ -39,10 +42,8 @@ std::string NameOf(const JudgedRun& run, const Stream& stream, bool exact) {
   if (HasPlainRequests(run.result)) return exact ? "request" : "requests";
   constexpr const char* kExact[] = {"write", "delete", "compare-and-set",
                                     "read",  "scan",   "transaction"};
-  constexpr const char* kLoose[] = {"writes", "deletes", "compare-and-sets",
-                                    "reads",  "scans",   "transactions"};
   return absl::StrCat(
-      (exact ? kExact : kLoose)[std::size_t(stream.request)],
+      (exact ? kExact : kRequestPlurals)[std::size_t(stream.request)],
       stream.group == 0 ? "" : absl::StrCat(" in group ", stream.group));
 }
 
@@ -68,7 +69,7 @@ std::string ListText(const std::vector<std::string>& keys) {
 // ---- outages ----
 
 // ", though the last fault ended at 12.0 s", or what else disturbed last.
-std::string DisturbanceText(const JudgedRun& run, const Outage& outage) {
+std::string DisturbanceText(const JudgedRun& run, const Suspicion& outage) {
   const Interval& time = outage.time;
   Nanos fault = -1;
   for (const LedgerEntry& entry : run.result.ledger.entries()) {
@@ -139,9 +140,11 @@ std::string FairWorldText(const JudgedRun& run, const FairRerun& fair) {
 
 // "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, versus 100 %
 // without faults".
-std::string DegradationText(const JudgedRun& run, const Outage& outage) {
+std::string DegradationText(const JudgedRun& run, const TestedOutage& tested,
+ std::optional<Waiver> waiver) {
+  const Suspicion& outage = tested.suspicion();
   const std::string when = TimeText(outage.time);
-  if (outage.fair_rerun && outage.control_run_calls.all == 0) {
+  if (!tested.control) {
     return absl::StrCat(
         "only ", reports::ShareText(outage.calls.OkPerMillion()), " of ",
         CountText(outage.calls.all), " ", NameOf(run, outage.stream, true),
@@ -149,24 +152,24 @@ std::string DegradationText(const JudgedRun& run, const Outage& outage) {
   }
   const std::string time = when + ", versus ";
   const std::string text =
-      outage.kind == Outage::Kind::kSlow
+      outage.kind == Suspicion::Kind::kSlow
           ? absl::StrCat("only ", PerSecondText(outage.calls, outage.time),
                          " operations per second succeeded", time,
-                         PerSecondText(outage.control_run_calls, outage.time))
+                         PerSecondText(tested.control->calls, outage.time))
           : absl::StrCat(
                 "only ", reports::ShareText(outage.calls.OkPerMillion()),
                 " of ", CountText(outage.calls.all), " ",
                 NameOf(run, outage.stream, true), " calls succeeded", time,
-                reports::ShareText(outage.control_run_calls.OkPerMillion()));
-  if (outage.waiver) {
+                reports::ShareText(tested.control->calls.OkPerMillion()));
+  if (waiver) {
     return absl::StrCat(text, " in a run without faults; not checked: ",
-                        Info(*outage.waiver).reason);
+                        Info(*waiver).reason);
   }
   return absl::StrCat(text, " in a run without faults",
                       DisturbanceText(run, outage));
 }
 
-std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
+std::string SlowRecoveryText(const JudgedRun& run, const Suspicion& outage) {
   return absl::StrCat(
       NameOf(run, outage.stream, false), " still failed from ",
       ShortDuration(outage.time.from_ns), " to ",
@@ -178,29 +181,32 @@ std::string SlowRecoveryText(const JudgedRun& run, const Outage& outage) {
 
 // "none of 3,402 writes succeeded from 13.2 s to 20 s, though the last fault
 // ended at 12.0 s".
-std::string OutageText(const JudgedRun& run, const Outage& outage) {
-  const bool down = outage.kind == Outage::Kind::kDown;
+std::string OutageText(const JudgedRun& run, const TestedOutage& tested) {
+  const Suspicion& outage = tested.suspicion();
+  const JudgedOutage judged = JudgeOutage(tested, run.scenario, run.result);
   std::string text =
-      down ? FailedCallsText(run, outage.stream, outage.calls, outage.time)
-           : DegradationText(run, outage);
-  if (outage.stuck() || outage.only_poor_performance)
-    return text + FairWorldText(run, *outage.fair_rerun);
-  if (!down) return text;
-  if (outage.waiver) {
-    return absl::StrCat(text, "; not required: ", Info(*outage.waiver).reason);
+      outage.is_total() ? FailedCallsText(run, outage.stream, outage.calls, outage.time)
+           : DegradationText(run, tested, judged.waiver);
+  if (tested.stuck() || judged.outcome == OutageOutcome::kSlow)
+    return text + FairWorldText(run, *tested.fair);
+  if (!outage.is_total()) return text;
+  if (judged.waiver) {
+    return absl::StrCat(text, "; not required: ", Info(*judged.waiver).reason);
   }
-  if (outage.ruled_out_faults.empty()) {
+  if (!tested.remains) {
     absl::StrAppend(&text, DisturbanceText(run, outage));
   } else {
+    std::vector<std::string> omitted = tested.remains->withdrawn_faults;
+    if (tested.remains->without_later_bursts)
+      omitted.emplace_back("the later load bursts");
     absl::StrAppend(
-        &text, "; the outage also occurs in a rerun without ",
-        ListText(outage.ruled_out_faults), "",
+        &text, "; the outage also occurs in a rerun without ", ListText(omitted),
         outage.lasted_to_end
             ? ""
             : RecoveryTimeHint(run.result.liveness, outage.time.length()));
   }
   const std::optional<bool>& control =
-      run.result.liveness.served_without_faults;
+      run.result.liveness.control_run.carries_load;
   if (control == false) {
     return text +
            "; it does not carry this load in a rerun without faults either";
@@ -215,14 +221,40 @@ std::string OutageText(const JudgedRun& run, const Outage& outage) {
 
 // ---- nodes and single requests ----
 
+// "fails 48 of 100 writes, versus 0 of 100 in a run without faults".
+std::string NodeDegradationText(const Degradation& worse) {
+  const NodeSample& sample = worse.sample;
+  const std::string requests = absl::StrCat(
+      kRequestPlurals[std::size_t(sample.request)],
+      sample.key.value_or("").empty() ? "" : " of \"" + *sample.key + "\"");
+  const auto failures = [](const reports::Tally& calls) {
+    return absl::StrCat(calls.all - calls.ok, " of ", calls.all);
+  };
+  constexpr Slice kControl = " in a run without faults";
+  if (worse.kind == Degradation::Kind::kMoreFailures) {
+    return absl::StrCat("fails ", failures(sample.calls), " ", requests,
+                        ", versus ", failures(worse.control.calls), kControl);
+  }
+  if (worse.kind == Degradation::Kind::kFewerServingNodes) {
+    return absl::StrCat("fails ", requests, "; nodes that serve them: ",
+                        worse.serving_nodes, ", versus ",
+                        worse.serving_nodes_in_control, kControl);
+  }
+  return absl::StrCat("takes ", sample.latency / kMillisecond, " ms for ",
+                      requests, ", versus ",
+                      (worse.control.latency + kMillisecond - 1) / kMillisecond,
+                      " ms", kControl);
+}
+
 std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   const LivenessFacts& facts = run.result.liveness;
   const UnreadyNode& first = *result.Get<UnreadyNode>();
   std::vector<NodeId> others;
-  for (const UnreadyNode& one : facts.unready_nodes) {
-    if (one.became_ready_late == first.became_ready_late &&
-        one.node != first.node && !absl::c_linear_search(others, one.node)) {
-      others.push_back(one.node);
+  for (const RuleResult& other : run.verdict.rules) {
+    const UnreadyNode* const one = other.Get<UnreadyNode>();
+    if (one != nullptr && other.rule == result.rule &&
+        one->node != first.node && !absl::c_linear_search(others, one->node)) {
+      others.push_back(one->node);
     }
   }
   const std::string also =
@@ -237,7 +269,7 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   }
   return absl::StrCat(
       first.node == kNoNode ? "the system" : NodeName(first.node), also, " ",
-      first.why, ", ", ShortDuration(first.waited),
+      first.degradation ? NodeDegradationText(*first.degradation) : first.why, ", ", ShortDuration(first.waited),
       " after the faults were healed",
       result.waiver ? "; allowed by expect.nodes_recover" : "");
 }
@@ -266,11 +298,12 @@ std::string UnservedRequestText(const JudgedRun& run,
     if (earlier.stream == one.stream && !earlier.waived) return text;
   }
   const auto& outages = run.result.liveness.outages;
-  const auto lasts = [](const Outage& other) {
-    return other.lasted_to_end && !other.waiver;
+  const auto lasts = [](const TestedOutage& other) {
+    const Suspicion& seen = other.suspicion();
+    return seen.is_total() && seen.lasted_to_end && !seen.waiver;
   };
-  auto outage = absl::c_find_if(outages, [&](const Outage& other) {
-    return lasts(other) && other.stream == one.stream;
+  auto outage = absl::c_find_if(outages, [&](const TestedOutage& other) {
+    return lasts(other) && other.suspicion().stream == one.stream;
   });
   if (outage == outages.end()) outage = absl::c_find_if(outages, lasts);
   if (outage != outages.end()) return text + "; " + OutageText(run, *outage);
@@ -532,7 +565,7 @@ bool IsReportedElsewhere(const JudgedRun& run, const RuleResult& result) {
         return verdict.recovery != Recovery::kRecovered;
       }
       if (result.status == RuleStatus::kViolated && !result.waiver &&
-          result.Get<Outage>()->lasted_to_end &&
+          result.Get<TestedOutage>()->suspicion().lasted_to_end &&
           verdict.HasViolation(Info(Rule::kServes).id)) {
         return true;
       }
@@ -605,12 +638,12 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       return UnservedRequestText(run, *result.Get<UnservedRequest>());
     case Rule::kRecoversInTime:
       if (result.status == RuleStatus::kViolated) {
-        return SlowRecoveryText(run, *result.Get<Outage>());
+        return SlowRecoveryText(run, result.Get<TestedOutage>()->suspicion());
       }
       [[fallthrough]];
     case Rule::kMetastable:
     case Rule::kAvailable:
-      return OutageText(run, *result.Get<Outage>());
+      return OutageText(run, *result.Get<TestedOutage>());
     case Rule::kDetector:
       return absl::StrCat(facts.false_suspicion, ", but it is healthy");
     case Rule::kNoHalt: {
@@ -652,7 +685,7 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
     line.sign = LineSign::kHolds;
     line.outcome = labels.held_text;
     line.text = RuleHeldText(run, result.rule);
-    if (const Outage* const slow = result.Get<Outage>()) {
+    if (const TestedOutage* const slow = result.Get<TestedOutage>()) {
       line = {LineSign::kNeutral, labels.property, OutageText(run, *slow), ""};
       line.outcome = "slow, but not stuck";
     }
@@ -682,8 +715,8 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
     // A system that stays down is never left to a list of labels.
     if (result.rule != Rule::kSurvives && result.rule != Rule::kSettles)
       line.kind = VerdictLine::kAllowed;
-    const Outage* const outage = result.Get<Outage>();
-    if (outage != nullptr && outage->kind == Outage::Kind::kDown)
+    const TestedOutage* const outage = result.Get<TestedOutage>();
+    if (outage != nullptr && outage->suspicion().is_total())
       line.outcome = "permitted outage";
   }
   if (result.rule == Rule::kSettlesInTime) line.kind = VerdictLine::kLimit;
@@ -695,9 +728,9 @@ std::string WhyNotRecovered(const JudgedRun& run) {
     const bool of_phase =
         result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
         result.rule == Rule::kNodesRecover || result.rule == Rule::kMetastable;
-    const Outage* const outage = result.Get<Outage>();
+    const TestedOutage* const outage = result.Get<TestedOutage>();
     if ((of_phase ||
-         (outage != nullptr && outage->stuck() && outage->lasted_to_end)) &&
+         (outage != nullptr && outage->stuck() && outage->suspicion().lasted_to_end)) &&
         result.status != RuleStatus::kHeld && HasEvidence(result)) {
       return LivenessSummary(run, result);
     }
@@ -714,7 +747,7 @@ void AddOmittedChecks(const JudgedRun& run, std::vector<VerdictLine>* lines) {
                       VerdictLine::kNotChecked});
   };
   add("errors and latency of each node");
-  const auto waived = [](const Outage& one) { return one.waiver.has_value(); };
+  const auto waived = [](const TestedOutage& one) { return one.suspicion().waiver.has_value(); };
   if (absl::c_any_of(run.result.liveness.outages, waived))
     add("causes of permitted outages");
 }

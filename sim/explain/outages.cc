@@ -269,8 +269,9 @@ std::optional<Interval> UnservedTimeOf(const RunResult& result,
   if (of_limit) return Interval{0, result.load_ended};
   const LivenessFacts& facts = result.liveness;
   Nanos from = facts.served_since;
-  for (const Outage& outage : facts.outages) {
-    if (!outage.waiver && outage.time.to_ns > facts.served_since)
+  for (const TestedOutage& tested : facts.outages) {
+    const Suspicion& outage = tested.suspicion();
+    if (outage.is_total() && !outage.waiver && outage.time.to_ns > facts.served_since)
       from = std::min(from, outage.time.from_ns);
   }
   return Interval{from, violation.time.to_ns};

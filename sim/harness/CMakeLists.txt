@@ -5,19 +5,23 @@ wringer_library(
   SOURCES
     assertions.cc
     deployment.cc
-    experiments.cc
-    fair_world.cc
     halt.cc
-    liveness.cc
+    liveness/control_run.cc
+    liveness/experiments.cc
+    liveness/fair_world.cc
+    liveness/fault_rerun.cc
+    liveness/halts.cc
+    liveness/observe.cc
+    liveness/outage_facts.cc
+    liveness/service_periods.cc
+    liveness/success_rate.cc
     load_work.cc
     logs/crash_message.cc
     logs/log_summary.cc
     run_loop.cc
     runner.cc
-    service_periods.cc
     stored_values.cc
     stream_calls.cc
-    success_rate.cc
   HEADERS
     white_box_facts.h
     invariant.h

@@ -188,7 +188,7 @@ class Deployment {
   // Runs the world for the system's own checks, after all of the workload's.
   virtual void RunFinalChecks() {}
 
-  // For SystemTraits::white_box (fair_world.h). From now on, the same clients
+  // For SystemTraits::white_box (liveness/fair_world.h). From now on, the same clients
   // make about this many calls per second in all, on all keys. They break no
   // connections, and only RestartNodes restarts a node.
   virtual void BeginFairWorld(std::uint32_t /*calls_per_second*/) {}

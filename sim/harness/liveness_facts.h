@@ -1,5 +1,5 @@
-// What the liveness experiments of a run have observed, as plain data.
-// sim/verdict judges it. Times count from the start of the load.
+// What a run has observed about liveness, and what its reruns have added, as
+// plain data. sim/verdict judges it. Times count from the start of the load.
 #ifndef WR_SIM_HARNESS_LIVENESS_FACTS_H_
 #define WR_SIM_HARNESS_LIVENESS_FACTS_H_
 
@@ -68,7 +68,8 @@ struct FailureStreaks {
 };
 
 // A period in which clients sent requests and did not get normal service.
-struct Outage {
+// It does not change after the run.
+struct Suspicion {
   enum class Kind : std::uint8_t {
     // At most a tenth of the calls succeeded, for at least the recovery time.
     // Request::kPut stands for all writes of one key.
@@ -84,30 +85,54 @@ struct Outage {
   reports::Interval time;
   reports::Tally calls;
   Nanos recovery_time = 0;
-  std::optional<Waiver> waiver{};  // unset: the system had to serve
+  std::optional<Waiver> waiver{};  // the one that the faults suggest
   // It lasted until the liveness phase gave up waiting for it.
   bool lasted_to_end = false;
   Kind kind = Kind::kDown;
   // It began with a fault that had ended when `time` begins.
   bool follows_fault = false;
-  // Unless kDown: the control run, if there was one.
-  reports::Tally control_run_calls{};
-  // Set if faults seemed to waive the outage, but a rerun showed that it
-  // remains without them: their ids, or "the later load bursts".
-  std::vector<std::string> ruled_out_faults{};
   // An outage may include a few last responses at its start. This is the time
   // of the last of them, if there are any.
   Nanos last_response = 0;
   bool under_faults = false;  // unless kDown: a fault was active
-  std::optional<FairRerun> fair_rerun{};
-  // No rerun has shown more than poor performance, which is no violation.
-  bool only_poor_performance = false;
   FailureStreaks failure_streaks{};  // for kErrors
   Nanos longest_silence = 0;  // for kSlow: the longest time without a response
 
-  bool stuck() const {
-    return fair_rerun && fair_rerun->result == FairRerun::kStuck;
-  }
+  bool is_total() const { return kind == Kind::kDown; }
+};
+
+// How a degraded service compares with a run without faults.
+struct ControlComparison {
+  enum class Result : std::uint8_t {
+    kNormal,
+    kUnsteady,  // it is worse, but that may be chance
+    kWorse,
+  };
+  Result result = Result::kNormal;
+  reports::Tally calls{};  // of the control run
+};
+
+// A rerun in which the outage remained, although the faults that seemed to
+// waive it were withdrawn.
+struct FaultRerun {
+  std::vector<std::string> withdrawn_faults{};  // their ids
+  bool without_later_bursts = false;
+};
+
+// A suspicion, and the results of the reruns that have tested it.
+class TestedOutage {
+ public:
+  explicit TestedOutage(const Suspicion& suspicion) : suspicion_(suspicion) {}
+
+  const Suspicion& suspicion() const { return suspicion_; }
+  bool stuck() const { return fair && fair->result == FairRerun::kStuck; }
+
+  std::optional<FairRerun> fair;
+  std::optional<FaultRerun> remains;
+  std::optional<ControlComparison> control;
+
+ private:
+  Suspicion suspicion_;
 };
 
 // A request that got no successful response after the faults.
@@ -119,14 +144,6 @@ struct UnservedRequest {
   bool under_faults = false;  // permanent faults were still in force
   NodeId node{};              // set if only this node was asked
   std::string key{};          // set if only this key was requested
-};
-
-// A node that did not return to service after the faults, or did so too late.
-struct UnreadyNode {
-  NodeId node;                     // kNoNode: the system as a whole
-  std::string why;                 // "does not listen on port 80"
-  Nanos waited = 0;                // since the faults were healed
-  bool became_ready_late = false;  // it did become ready, after `waited`
 };
 
 // A server process that was blocked at the end of a run that did not recover.
@@ -149,6 +166,30 @@ struct NodeSample {
   // move, so only the number of such nodes is compared.
   bool is_single_call_probe = false;
   FailureStreaks failure_streaks{};
+};
+
+// How a node serves worse than in the control run.
+struct Degradation {
+  enum class Kind : std::uint8_t {
+    kMoreFailures,
+    kHigherLatency,
+    kFewerServingNodes,
+  };
+  Kind kind;
+  NodeSample sample;
+  NodeSample control;
+  // For kFewerServingNodes.
+  std::size_t serving_nodes = 0;
+  std::size_t serving_nodes_in_control = 0;
+};
+
+// A node that did not return to service after the faults, or did so too late.
+struct UnreadyNode {
+  NodeId node;                     // kNoNode: the system as a whole
+  std::string why;                 // "does not listen on port 80"
+  Nanos waited = 0;                // since the faults were healed
+  bool became_ready_late = false;  // it did become ready, after `waited`
+  std::optional<Degradation> degradation{};  // in place of `why`
 };
 
 struct FinalReadFacts {
@@ -184,6 +225,16 @@ struct BackgroundWork {
   std::optional<Waiver> waiver{};
 };
 
+// What a run without faults has shown, besides TestedOutage::control.
+struct ControlRun {
+  // Set only if an outage would be a violation otherwise, and the workload can
+  // overload the system.
+  std::optional<bool> carries_load;
+  // One for each of LivenessFacts::suspect_nodes, or none.
+  std::vector<NodeSample> samples;
+  bool lacks_rates = false;  // it ended before all rates could be compared
+};
+
 struct LivenessFacts {
   // When the last faults were healed. It is after the end of the load if some
   // were permanent.
@@ -197,7 +248,7 @@ struct LivenessFacts {
   Nanos longest_required_service = 0;
   Nanos recovery_time = 0;       // when no node is silent
   std::string recovery_setting;  // see RecoveryPolicy::recovery_setting
-  std::vector<Outage> outages;
+  std::vector<TestedOutage> outages;  // the total ones first
   // Why the system did not start, if a fault during its first start is the
   // cause. The run then has no load.
   std::string start_failure;
@@ -210,8 +261,7 @@ struct LivenessFacts {
   bool rate_measured = false;
   std::size_t nodes_checked = 0;  // for readiness
   std::vector<UnreadyNode> unready_nodes;
-  // Samples with errors or high latency after the faults. The control run moves
-  // those that are worse than without faults to `unready_nodes`.
+  // Samples with errors or high latency after the faults.
   std::vector<NodeSample> suspect_nodes;
   FinalReadFacts final_reads;
   NodeLossFacts node_loss;
@@ -221,13 +271,12 @@ struct LivenessFacts {
   std::vector<UnservedRequest> unserved_requests;
   // Only of programs with one thread.
   std::vector<BlockedProcess> blocked_processes;
-  // The result of the control run. Set only if an outage has no waiver, is not
-  // just slow, and the ServiceProber was served.
-  std::optional<bool> served_without_faults;
   std::vector<Rule> work_seen;  // the kinds of background work that occurred
   std::vector<BackgroundWork> unfinished_work;
   // The keys that undecided transactions still lock at the end, ascending.
   std::vector<std::string> locked_keys;
+
+  ControlRun control_run;
 };
 
 }  // namespace wringer::sim

@@ -5,7 +5,7 @@
 #include "engine/base/marks.h"
 #include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
-#include "sim/harness/fair_world.h"
+#include "sim/harness/liveness/fair_world.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/named_nodes.h"
 #include "sim/scenario/names.h"
@@ -97,6 +97,18 @@ std::vector<FaultSpec> PlanFaults(const Scenario& scenario,
                                              : std::vector<NodeId>{}});
 }
 
+RunOptions OptionsForRerun(const RunOptions& options) {
+  RunOptions quiet;
+  quiet.seed = options.seed;
+  quiet.out_of_time = options.out_of_time;
+  quiet.on_progress = options.on_progress;
+  quiet.enables_oracles = false;
+  quiet.disabled_fault_kind = options.disabled_fault_kind;
+  quiet.replay_line = options.replay_line;
+  quiet.stack_cache = options.stack_cache;
+  return quiet;
+}
+
 Runner::Runner(const Scenario* scenario, const RunOptions* options,
                const std::vector<FaultSpec>* plan)
     : scenario_(*scenario),
@@ -153,7 +165,7 @@ absl::Status Runner::RunProbe(const std::function<void()>& at_end) {
 }
 
 absl::Status Runner::RunWithIntervention(const Intervention& intervention,
-                                         const Outage& outage) {
+                                         const Suspicion& outage) {
   constexpr Nanos kSample = 500 * kMillisecond;
   WR_RETURN_IF_ERROR(Deploy());
   fault_driver_->Withdraw(intervention.omitted_faults);
@@ -200,10 +212,6 @@ absl::StatusOr<FairRerun> Runner::RunInFairWorld(
               : FairRerun{};
   WR_RETURN_IF_ERROR(CollectResults());
   return rerun;
-}
-
-std::vector<Outage> Runner::suspected_outages() const {
-  return liveness_ ? liveness_->suspected_outages() : std::vector<Outage>();
 }
 
 absl::Status Runner::Deploy() {

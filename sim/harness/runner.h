@@ -5,7 +5,7 @@
 //   load         clients and faults are active for run.length; times in
 //                scenarios and results count from its start
 //   liveness     the faults end, and the clients keep running until the system
-//                has recovered (liveness.h)
+//                has recovered (liveness/observe.h)
 //   convergence  the clients stop, and the system becomes idle
 //   final reads  fresh clients read all data
 //   node loss    the nodes whose loss the system tolerates are paused in turn
@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "sim/harness/deployment.h"
-#include "sim/harness/liveness.h"
+#include "sim/harness/liveness/observe.h"
 
 namespace wringer::sim {
 
@@ -38,6 +38,9 @@ struct Intervention {
   std::vector<std::string> withdrawn_faults{};
   std::vector<std::string> omitted_faults{};  // those of them that never begin
 };
+
+// The options of a rerun: nobody watches it, and it needs no oracles.
+RunOptions OptionsForRerun(const RunOptions& options);
 
 // Makes one run. Call exactly one of the Run functions, once.
 class Runner {
@@ -56,9 +59,9 @@ class Runner {
   // Runs like Run, until the stream of `outage` is served again after the
   // intervention, or the outage is long over in the original run.
   absl::Status RunWithIntervention(const Intervention& intervention,
-                                   const Outage& outage);
+                                   const Suspicion& outage);
   // Runs like Run until the time `at`, at which the world becomes fair
-  // (fair_world.h).
+  // (liveness/fair_world.h).
   absl::StatusOr<FairRerun> RunInFairWorld(Nanos at,
                                            const std::set<Stream>& suspects);
 
@@ -69,8 +72,6 @@ class Runner {
   // The following REQUIRE that the run has succeeded.
   RunResult& result() { return result_; }
   Deployment& deployment() { return *deployment_; }
-  // See Liveness::suspected_outages.
-  std::vector<Outage> suspected_outages() const;
 
  private:
   absl::Status Deploy();

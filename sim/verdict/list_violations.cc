@@ -151,8 +151,8 @@ class ViolationList {
       set(end(), unready->node);
     } else if (const Leak* const leak = violation->Get<Leak>()) {
       set(end(), leak->node);
-    } else if (const Outage* const outage = violation->Get<Outage>()) {
-      violation->time = outage->time;
+    } else if (const auto* const outage = violation->Get<TestedOutage>()) {
+      violation->time = outage->suspicion().time;
     } else if (Info(violation->rule).kind == RuleKind::kExpectation) {
       violation->time = TimeOfLimit(violation->rule);
     }

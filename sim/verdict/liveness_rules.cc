@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <optional>
+#include <iterator>
 
 #include "absl/algorithm/container.h"
-#include "sim/harness/experiments.h"
+#include "sim/harness/liveness/halts.h"
+#include "sim/harness/liveness/outage_facts.h"
+#include "sim/harness/liveness/success_rate.h"
 #include "sim/scenario/rules/guarantees.h"
 
 namespace wringer::sim {
@@ -142,17 +145,34 @@ class LivenessRules {
     }
   }
 
+  // If the whole system is degraded, its nodes add nothing.
+  std::vector<UnreadyNode> DegradedNodes() const {
+    std::vector<UnreadyNode> nodes;
+    const std::vector<NodeSample>& control = facts_.control_run.samples;
+    if (control.empty() || HasFailingOutage(scenario_, result_)) return nodes;
+    for (std::size_t i = 0; i < control.size(); ++i) {
+      const auto worse = DegradationOf(facts_.suspect_nodes, control, i);
+      if (!worse) continue;
+      nodes.push_back({.node = worse->sample.node,
+                       .why = "",
+                       .waited = worse->sample.at - facts_.healed_at,
+                       .degradation = worse});
+    }
+    return nodes;
+  }
+
   void JudgeNodes() {
     const std::optional<Waiver> waiver =
         expect_.nodes_recover ? std::nullopt : std::optional(Waiver::kScenario);
-    for (std::size_t i = 0; i < facts_.unready_nodes.size(); ++i) {
-      Add(facts_.unready_nodes[i].became_ready_late ? Rule::kReadyInTime
-                                                    : Rule::kNodesRecover,
-          kViolated, waiver, facts_.unready_nodes[i]);
+    std::vector<UnreadyNode> nodes = facts_.unready_nodes;
+    absl::c_move(DegradedNodes(), std::back_inserter(nodes));
+    for (const UnreadyNode& node : nodes) {
+      Add(node.became_ready_late ? Rule::kReadyInTime : Rule::kNodesRecover,
+          kViolated, waiver, node);
     }
-    if (facts_.unready_nodes.empty() && facts_.nodes_checked > 0) {
+    all_nodes_ready_ = nodes.empty();
+    if (all_nodes_ready_ && facts_.nodes_checked > 0)
       Add(Rule::kNodesRecover, kHeld);
-    }
   }
 
   void JudgeNodeLoss() {
@@ -175,48 +195,32 @@ class LivenessRules {
         *loss.unserved);
   }
 
-  Rule RuleOf(const Outage& outage) const {
-    // Without a fault or an overload, there is nothing to recover from.
-    const bool disturbed =
-        facts_.served_without_faults.has_value() ||
-        absl::c_any_of(result_.ledger.entries(),
-                       [](const LedgerEntry& entry) { return entry.fired; });
-    if (outage.stuck() || !outage.ruled_out_faults.empty())
-      return Rule::kAvailable;
-    if (outage.only_poor_performance)
-      return outage.lasted_to_end ? Rule::kMetastable : Rule::kAvailable;
-    if (outage.fair_rerun && !outage.waiver) return Rule::kMetastable;
-    if (outage.kind != Outage::Kind::kDown) return Rule::kMetastable;
-    if (outage.lasted_to_end && (disturbed || outage.waiver))
-      return Rule::kMetastable;
-    return outage.follows_fault && !outage.waiver ? Rule::kRecoversInTime
-                                                  : Rule::kAvailable;
+  RuleStatus StatusOf(const TestedOutage& outage, OutageOutcome outcome) const {
+    if (outcome == OutageOutcome::kSlow)
+      return outage.fair->result == FairRerun::kServed ? kHeld : kUntested;
+    if (outcome != OutageOutcome::kUndecided) return kViolated;
+    // A scenario that expects a violation must not become inconclusive: it
+    // fails if the violation does not appear.
+    return expect_.violation ? kUntested : kUndecided;
   }
 
   // Returns true if one of the rule's outages has no waiver.
   bool AddOutages(Rule rule) {
     bool any = false;
-    for (const Outage& outage : facts_.outages) {
-      if (RuleOf(outage) != rule) continue;
-      any |= !outage.waiver;
-      if (outage.only_poor_performance) {
-        const bool shown = outage.fair_rerun->result == FairRerun::kServed;
-        Add(rule, shown ? kHeld : kUntested, {}, outage);
-      } else if (outage.waiver || outage.kind != Outage::Kind::kDown ||
-                 facts_.served_without_faults.value_or(true)) {
-        Add(rule, kViolated, outage.waiver, outage);
-      } else {
-        // The load is too high. A scenario that expects a violation must not
-        // become inconclusive: it fails if the violation does not appear.
-        Add(rule, expect_.violation ? kUntested : kUndecided, {}, outage);
-      }
+    for (const TestedOutage& outage : facts_.outages) {
+      const JudgedOutage judged = JudgeOutage(outage, scenario_, result_);
+      if (judged.rule != rule || judged.outcome == OutageOutcome::kIgnored)
+        continue;
+      any |= !judged.waiver;
+      verdict_->slow |= judged.outcome == OutageOutcome::kSlow;
+      Add(rule, StatusOf(outage, judged.outcome), judged.waiver, outage);
     }
     return any;
   }
 
   bool StaysStuck() const {
-    return absl::c_any_of(facts_.outages, [](const Outage& outage) {
-      return outage.stuck() && outage.lasted_to_end;
+    return absl::c_any_of(facts_.outages, [](const TestedOutage& outage) {
+      return outage.stuck() && outage.suspicion().lasted_to_end;
     });
   }
 
@@ -225,9 +229,10 @@ class LivenessRules {
     const auto fired = [](const LedgerEntry& entry) { return entry.fired; };
     if (verdict_->Find(Rule::kMetastable) == nullptr &&
         facts_.all_requests_probed && facts_.unserved_requests.empty() &&
-        facts_.unready_nodes.empty() && !StaysStuck() &&
+        all_nodes_ready_ && !StaysStuck() &&
         absl::c_any_of(result_.ledger.entries(), fired)) {
-      Add(Rule::kMetastable, facts_.rate_measured ? kHeld : kUntested);
+      const bool measured = facts_.rate_measured && !facts_.control_run.lacks_rates;
+      Add(Rule::kMetastable, measured ? kHeld : kUntested);
     }
     broken |= AddOutages(Rule::kRecoversInTime);
     if (AddOutages(Rule::kAvailable) || broken) return;
@@ -290,7 +295,7 @@ class LivenessRules {
                             result.rule == Rule::kMetastable ||
                             result.rule == Rule::kNodesRecover;
       const bool unmeasured =
-          result.rule == Rule::kMetastable && result.Get<Outage>() == nullptr;
+          result.rule == Rule::kMetastable && result.Get<TestedOutage>() == nullptr;
       if (!of_phase || result.status == kHeld || unmeasured) continue;
       worst = std::max(worst, result.status != kViolated ? Recovery::kOverloaded
                               : result.waiver ? Recovery::kNotRequired
@@ -304,6 +309,7 @@ class LivenessRules {
   const RunResult& result_;
   const LivenessFacts& facts_;
   Verdict* const verdict_;
+  bool all_nodes_ready_ = true;
 };
 
 }  // namespace

@@ -50,6 +50,7 @@ struct Verdict {
   // the violations.
   std::optional<Violation> permitted_loss;
   Recovery recovery = Recovery::kNotTested;
+  bool slow = false;  // an outage was no violation, because it ends in a fair world
   // One for each key that the scenario has written in [expect].
   std::vector<ExpectationResult> expectations;
 

@@ -54,7 +54,7 @@ struct Defect {
 //   oracles                      Finding
 //   assertions                   Invariant
 //   kNoHalt, kSanitizer          Halt
-//   kAvailable, kRecoversInTime, kMetastable   Outage
+//   kAvailable, kRecoversInTime, kMetastable   TestedOutage
 //   kServes, kSurvives, kNodeLoss   Unanswered
 //   kNodesRecover, kReadyInTime  UnreadyNode
 //   background work              BackgroundWork
@@ -68,7 +68,7 @@ struct Defect {
 // start. The measurements for limits are in Verdict::service_level.
 using Evidence =
     std::variant<std::monostate, CheckEvidence, OracleViolation, Invariant,
-                 Halt, Outage, UnservedRequest, UnreadyNode, BackgroundWork,
+                 Halt, TestedOutage, UnservedRequest, UnreadyNode, BackgroundWork,
                  Defect, Mark, Mutant, FaultSpec, LedgerEntry, Leak>;
 
 struct RuleResult {

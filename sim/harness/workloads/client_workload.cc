@@ -6,7 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "sim/harness/success_rate.h"
+#include "sim/harness/liveness/success_rate.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
 

@@ -1,1 +1,1 @@
-wringer_library(sim_rules SOURCES rules.cc guarantees.cc DEPS engine_base)
+wringer_library(sim_rules SOURCES rules.cc guarantees.cc outage_table.cc DEPS engine_base)

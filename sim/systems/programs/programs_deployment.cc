@@ -673,7 +673,7 @@ void ProgramsDeployment::OnExit(const guest::CommandExit& exit) {
 }
 
 // A server may also exit with code 0, when a fault makes it give up. So after a
-// fault the exit is a halt, unless a rerun refutes that (experiments.cc).
+// fault the exit is a halt, unless a rerun refutes that (liveness/halts.h).
 void ProgramsDeployment::NoteUndeclaredJob(const guest::CommandExit& exit) {
   std::string note =
       NodeName(exit.command.node) + " exited with code 0, and counts as a job";

@@ -1,11 +1,12 @@
 // Which reruns test a waiver. tests/testdata/cases has whole runs.
-#include "sim/harness/experiments.h"
 
 #include <string>
 #include <vector>
 
 #include "gtest/gtest.h"
-#include "sim/harness/fair_world.h"
+#include "sim/harness/liveness/fair_world.h"
+#include "sim/harness/liveness/fault_rerun.h"
+#include "sim/harness/liveness/outage_facts.h"
 
 namespace wringer::sim {
 namespace {
@@ -32,7 +33,7 @@ class InterventionsTest : public testing::Test {
   }
 
   Ledger ledger_;
-  Outage outage_{.stream = {},
+  Suspicion outage_{.stream = {},
                  .time = {10 * kSecond, 30 * kSecond},
                  .calls = {0, 100},
                  .recovery_time = 4 * kSecond,
@@ -79,9 +80,10 @@ TEST_F(InterventionsTest, RerunOmitsFaultThatBeganWithTheOutage) {
 }
 
 TEST_F(InterventionsTest, OutageExcusedByDataLossIsNotRerun) {
-  std::vector<Outage> outages = {outage_, outage_};
-  outages[0].waiver = Waiver::kSilentLoss;
-  outages[1].time.to_ns = 20 * kSecond;
+  Suspicion lossy = outage_;
+  lossy.waiver = Waiver::kSilentLoss;
+  outage_.time.to_ns = 20 * kSecond;
+  std::vector outages = {TestedOutage(lossy), TestedOutage(outage_)};
   EXPECT_EQ(OutageToTest(&outages), &outages[1]);
   outages.pop_back();
   EXPECT_EQ(OutageToTest(&outages), nullptr);

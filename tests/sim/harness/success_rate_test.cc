@@ -1,4 +1,4 @@
-#include "sim/harness/success_rate.h"
+#include "sim/harness/liveness/success_rate.h"
 
 #include <functional>
 
@@ -40,9 +40,9 @@ int Failures(Behavior before, Behavior after, std::uint32_t nodes = 3) {
     const CallsByStream control = Generate(seed + 1000, before, before);
     const SuccessRate rate(run, kFault, 10 * kSecond, kSteady, true);
     bool worse = false;
-    for (Outage& suspect : rate.SuspectedOutages(run, kJudged)) {
-      worse |= IsWorseThanControl(control, kJudged.to_ns, nodes, &suspect) &&
-               !suspect.waiver && !IsBasedOnFewOutages(suspect);
+    for (const Suspicion& suspect : rate.SuspectedOutages(run, kJudged)) {
+      const auto [result, usual] = CompareWithControl(suspect, control, kJudged.to_ns, nodes);
+      worse |= result == ControlComparison::Result::kWorse && !IsBasedOnFewOutages(suspect, usual);
     }
     failures += worse;
   }
@@ -102,15 +102,12 @@ CallsByStream WithEpisode(reports::Interval episode, Ppm failures) {
 TEST(SuccessRate, ErrorBurstAlsoSeenWithoutFaultsPasses) {
   const reports::Interval end{15 * kSecond, 20 * kSecond};
   const CallsByStream run = WithEpisode(end, 50'000);
-  std::vector<Outage> suspects =
+  std::vector<Suspicion> suspects =
       SuccessRate(run, kFault, 10 * kSecond, kSteady, true)
           .SuspectedOutages(run, end);
   ASSERT_FALSE(suspects.empty());
   const auto fails = [&](reports::Interval episode, Ppm failures) {
-    Outage suspect = suspects[0];
-    return IsWorseThanControl(WithEpisode(episode, failures), kJudged.to_ns, 3,
-                              &suspect) &&
-           !suspect.waiver;
+    return CompareWithControl(suspects[0], WithEpisode(episode, failures), kJudged.to_ns, 3).result == ControlComparison::Result::kWorse;
   };
   EXPECT_FALSE(fails({6 * kSecond, 12 * kSecond}, 50'000));
   EXPECT_TRUE(fails({0, 5 * kSecond}, 50'000)) << "only a slow warm-up";
@@ -132,16 +129,16 @@ TEST(SuccessRate, FailuresWithinOneOutageCountAsOneSample) {
   const auto fails = [](Nanos length_ms, Nanos period_ms) {
     const CallsByStream run =
         WithOutages(length_ms * kMillisecond, period_ms * kMillisecond);
-    std::vector<Outage> suspects =
+    std::vector<Suspicion> suspects =
         SuccessRate(run, kFault, 10 * kSecond, kSteady, true)
             .SuspectedOutages(run, kJudged);
     bool worse = false;
     bool often = false;
-    for (Outage& suspect : suspects) {
-      if (!IsWorseThanControl(Generate(1, {}, {}), kJudged.to_ns, 3, &suspect))
-        continue;
+    for (const Suspicion& suspect : suspects) {
+      const auto [result, usual] = CompareWithControl(suspect, Generate(1, {}, {}), kJudged.to_ns, 3);
+      if (result == ControlComparison::Result::kNormal) continue;
       worse = true;
-      often |= !IsBasedOnFewOutages(suspect);
+      often |= !IsBasedOnFewOutages(suspect, usual);
     }
     EXPECT_TRUE(worse) << "as independent samples, these calls would fail";
     return often;
@@ -178,7 +175,7 @@ TEST(SuccessRate, OneBriefOutageDoesNotMarkANodeAsDegraded) {
   const auto is_worse = [](std::uint64_t runs, std::uint64_t length) {
     NodeSample sample = SampleWith(kMillisecond, runs * length);
     for (std::uint64_t i = 0; i < runs; ++i) sample.failure_streaks.Add(length);
-    return !DescribeDegradation(sample, SampleWith(kMillisecond)).empty();
+    return DegradationOf(std::vector{sample}, std::vector{SampleWith(kMillisecond)}, 0).has_value();
   };
   EXPECT_FALSE(is_worse(1, 20));
   EXPECT_TRUE(is_worse(20, 1));
@@ -197,7 +194,7 @@ TEST(SuccessRate, EveryFailingLatencyIsFlaggedAsSuspicious) {
   for (Nanos usual = kMicrosecond; usual < kSecond; usual *= 3) {
     for (Nanos latency = usual; latency < 60 * kSecond; latency *= 2) {
       const NodeSample sample = SampleWith(latency);
-      if (DescribeDegradation(sample, SampleWith(usual)).empty()) continue;
+      if (!DegradationOf(std::vector{sample}, std::vector{SampleWith(usual)}, 0)) continue;
       // Even if the fastest call took twice the control run's median.
       EXPECT_TRUE(IsSuspectSample(sample, 2 * usual))
           << usual << " " << latency;

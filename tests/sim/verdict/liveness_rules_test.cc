@@ -28,12 +28,15 @@ class LivenessRulesTest : public testing::Test {
   }
 
   void AddOutage(bool open, std::optional<Waiver> waiver = {}) {
-    facts_.outages.push_back({.stream = {},
+    TestedOutage& outage = facts_.outages.emplace_back(Suspicion{.stream = {},
                               .time = {10 * kSecond, 20 * kSecond},
                               .calls = {0, 100},
                               .waiver = waiver,
                               .lasted_to_end = open});
+    // One that lasts ends in a fair world, and any other one is stuck there.
+    if (!waiver) outage.fair = FairRerun{open ? FairRerun::kServed : FairRerun::kStuck};
   }
+
   void AddFault(FaultKind kind, NodeId node, Nanos at) {
     LedgerEntry& entry = result_.ledger.entries().emplace_back();
     entry.fault.kind = kind;
@@ -72,10 +75,10 @@ TEST_F(LivenessRulesTest, AvailabilityNeedsALongFaultFreePeriod) {
 
 TEST_F(LivenessRulesTest, FaultFreeRerunDetectsMetastableFailure) {
   AddOutage(/*open=*/true);
-  facts_.served_without_faults = true;
+  facts_.control_run.carries_load = true;
   EXPECT_EQ(Outcome(), "liveness/metastable");
   EXPECT_EQ(Judged().recovery, Recovery::kFailed);
-  facts_.served_without_faults = false;
+  facts_.control_run.carries_load = false;
   EXPECT_EQ(Outcome(), "inconclusive");
   EXPECT_EQ(Judged().recovery, Recovery::kOverloaded);
 }
@@ -84,7 +87,6 @@ TEST_F(LivenessRulesTest, TemporaryOutageFailsIfAMajorityWasUp) {
   AddOutage(/*open=*/false, Waiver::kNoMajority);
   EXPECT_EQ(Outcome(), "pass");
   AddOutage(/*open=*/false);
-  facts_.served_without_faults = true;
   EXPECT_EQ(Outcome(), "liveness/unavailable");
   EXPECT_EQ(Judged().recovery, Recovery::kRecovered);
 }

@@ -93,7 +93,7 @@ class OpSource {
                                std::uint64_t ordinal) const;
 
   // From now on, drawn operations come at this rate, from all clients together,
-  // and spare no keys (sim/harness/fair_world.h).
+  // and spare no keys (sim/harness/liveness/fair_world.h).
   void BeginFairLoad(std::uint32_t calls_per_second) {
     fair_load_pause_ = spec_.clients * kSecond / calls_per_second;
   }

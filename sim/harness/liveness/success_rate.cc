@@ -1,11 +1,10 @@
-#include "sim/harness/success_rate.h"
+#include "sim/harness/liveness/success_rate.h"
 
 #include <algorithm>
 #include <tuple>
 #include <utility>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/str_cat.h"
 
 namespace wringer::sim {
 namespace {
@@ -225,9 +224,9 @@ bool SuccessRate::LooksRecovered(const CallsByStream& calls,
          });
 }
 
-std::vector<Outage> SuccessRate::SuspectedOutages(const CallsByStream& calls,
+std::vector<Suspicion> SuccessRate::SuspectedOutages(const CallsByStream& calls,
                                                   const Interval& time) const {
-  std::vector<Outage> suspects;
+  std::vector<Suspicion> suspects;
   Nanos silence = time.length();
   for (const auto& [stream, its_calls] : calls) {
     silence = std::min(silence, its_calls.LongestSilence(time));
@@ -238,7 +237,7 @@ std::vector<Outage> SuccessRate::SuspectedOutages(const CallsByStream& calls,
     suspects.push_back({.stream = stream,
                         .time = time,
                         .calls = tally,
-                        .kind = Outage::Kind::kErrors,
+                        .kind = Suspicion::Kind::kErrors,
                         .failure_streaks = its_calls.FailureStreaksIn(time)});
   }
   const Tally total = TallyAllStreams(calls, time);
@@ -247,7 +246,7 @@ std::vector<Outage> SuccessRate::SuspectedOutages(const CallsByStream& calls,
     suspects.push_back({.stream = calls.begin()->first,
                         .time = time,
                         .calls = total,
-                        .kind = Outage::Kind::kSlow,
+                        .kind = Suspicion::Kind::kSlow,
                         .longest_silence = silence});
   }
   return suspects;
@@ -286,47 +285,47 @@ bool HasEnoughOutages(const CallsByStream& streams, const Interval& time) {
   });
 }
 
-bool IsWorseThanControl(const CallsByStream& control, Nanos control_end,
-                        std::uint32_t nodes, Outage* suspect) {
-  const Tally& ours = suspect->calls;
-  Tally& usual = suspect->control_run_calls;
-  if (suspect->kind == Outage::Kind::kSlow) {
-    usual = TallyAllStreams(control, suspect->time);
-    return usual.ok >= kWindowCalls &&
-           100 * ours.ok < kFailingThroughputPercent * usual.ok;
+ControlComparison CompareWithControl(const Suspicion& suspect,
+                                     const CallsByStream& control,
+                                     Nanos control_end, std::uint32_t nodes) {
+  using enum ControlComparison::Result;
+  const Tally& ours = suspect.calls;
+  if (suspect.kind == Suspicion::Kind::kSlow) {
+    const Tally usual = TallyAllStreams(control, suspect.time);
+    const bool is_worse = usual.ok >= kWindowCalls &&
+                          100 * ours.ok < kFailingThroughputPercent * usual.ok;
+    return {is_worse ? kWorse : kNormal, usual};
   }
-  const auto calls = control.find(suspect->stream);
-  if (calls == control.end()) return false;
-  usual = calls->second.TallyCompleted(suspect->time);
-  if (!FailsMoreOften(ours, usual)) return false;
+  const auto calls = control.find(suspect.stream);
+  if (calls == control.end()) return {};
+  const Tally usual = calls->second.TallyCompleted(suspect.time);
+  if (!FailsMoreOften(ours, usual)) return {kNormal, usual};
   // If calls fail even without faults, they may do so in episodes, such as lock
   // convoys. One window of the control run is then no fair comparison.
-  if (usual.OkPerMillion() >= kErrorFreeRatePpm) return true;
-  const Tally worst = WorstWindow(calls->second, suspect->time, control_end);
-  if (!FailsMoreOften(ours, worst) ||
-      (nodes > 1 && DropMayBeDueToNodeRoles(ours, worst))) {
-    suspect->waiver = Waiver::kUnsteady;
-  }
-  return true;
+  if (usual.OkPerMillion() >= kErrorFreeRatePpm) return {kWorse, usual};
+  const Tally worst = WorstWindow(calls->second, suspect.time, control_end);
+  const bool is_unsteady = !FailsMoreOften(ours, worst) ||
+                           (nodes > 1 && DropMayBeDueToNodeRoles(ours, worst));
+  return {is_unsteady ? kUnsteady : kWorse, usual};
 }
 
-bool IsBasedOnFewOutages(const Outage& suspect) {
+bool IsBasedOnFewOutages(const Suspicion& suspect, const Tally& control) {
   const Tally& ours = suspect.calls;
-  if (suspect.kind != Outage::Kind::kSlow) {
+  if (suspect.kind != Suspicion::Kind::kSlow) {
     return !IsMostlyDown(ours, suspect.failure_streaks) &&
            !HasSignificantOutages(ours, suspect.failure_streaks,
-                                  suspect.control_run_calls);
+                                  control);
   }
   // The throughput must also be too low outside the longest outage.
   const Nanos length = suspect.time.length();
   return Wide{100} * ours.ok * length >= Wide{kFailingThroughputPercent} *
-                                             suspect.control_run_calls.ok *
+                                             control.ok *
                                              (length - suspect.longest_silence);
 }
 
-bool NeedsLongerControl(const Outage& suspect) {
-  return !suspect.waiver && suspect.kind != Outage::Kind::kSlow &&
-         suspect.control_run_calls.OkPerMillion() < kHealthyRate;
+bool NeedsLongerControl(const Suspicion& suspect, const Tally& control) {
+  return suspect.kind != Suspicion::Kind::kSlow &&
+         control.OkPerMillion() < kHealthyRate;
 }
 
 // The median of a control run is hardly below `fastest`, so a system that is
@@ -337,57 +336,36 @@ bool IsSuspectSample(const NodeSample& sample, Nanos fastest) {
                                    kFailingLatencyFactor / 2 * fastest);
 }
 
-std::string DescribeDegradation(const NodeSample& sample,
-                                const NodeSample& control) {
-  const std::string requests = absl::StrCat(
-      sample.request == RequestKind::kGet           ? "reads"
-      : sample.request == RequestKind::kTransaction ? "transactions"
-      : sample.request == RequestKind::kDelete      ? "deletes"
-      : sample.request == RequestKind::kCas         ? "compare-and-sets"
-                                                    : "writes",
-      sample.key.value_or("").empty() ? "" : " of \"" + *sample.key + "\"");
-  const auto failures = [](const Tally& calls) {
-    return absl::StrCat(calls.all - calls.ok, " of ", calls.all);
-  };
-  constexpr Slice kControl = " in a run without faults";
-  if (FailsMoreOften(sample.calls, control.calls) &&
-      !DropMayBeDueToNodeRoles(sample.calls, control.calls) &&
-      (MostCallsFail(sample.calls) ||
-       HasSignificantOutages(sample.calls, sample.failure_streaks,
-                             control.calls))) {
-    return absl::StrCat("fails ", failures(sample.calls), " ", requests,
-                        ", versus ", failures(control.calls), kControl);
+std::optional<Degradation> DegradationOf(std::span<const NodeSample> samples,
+                                         std::span<const NodeSample> control,
+                                         std::size_t index) {
+  const NodeSample& ours = samples[index];
+  const NodeSample& usual = control[index];
+  if (ours.is_single_call_probe) {
+    const auto serves = [&ours](const NodeSample& one) {
+      return one.is_single_call_probe && one.request == ours.request &&
+             one.calls.ok > 0;
+    };
+    const auto now = std::size_t(absl::c_count_if(samples, serves));
+    const auto before = std::size_t(absl::c_count_if(control, serves));
+    // If only a leader serves, the final reads show whether there is one.
+    if (serves(ours) || !serves(usual) || now >= before || before < 2)
+      return std::nullopt;
+    return Degradation{Degradation::Kind::kFewerServingNodes, ours, usual, now,
+                       before};
   }
-  if (control.calls.ok == 0 ||
-      sample.latency <= std::max(kFailingLatencyFactor * control.latency,
-                                 control.latency + kFailingExtraLatency)) {
-    return "";
+  if (FailsMoreOften(ours.calls, usual.calls) &&
+      !DropMayBeDueToNodeRoles(ours.calls, usual.calls) &&
+      (MostCallsFail(ours.calls) ||
+       HasSignificantOutages(ours.calls, ours.failure_streaks, usual.calls))) {
+    return Degradation{Degradation::Kind::kMoreFailures, ours, usual};
   }
-  return absl::StrCat("takes ", sample.latency / kMillisecond, " ms for ",
-                      requests, ", versus ",
-                      (control.latency + kMillisecond - 1) / kMillisecond,
-                      " ms", kControl);
-}
-
-std::string DescribeFewerServingNodes(const std::vector<NodeSample>& samples,
-                                      const std::vector<NodeSample>& control,
-                                      std::size_t index) {
-  const RequestKind request = samples[index].request;
-  const auto serves = [request](const NodeSample& one) {
-    return one.is_single_call_probe && one.request == request &&
-           one.calls.ok > 0;
-  };
-  const auto ours = absl::c_count_if(samples, serves);
-  const auto usual = absl::c_count_if(control, serves);
-  // If only a leader serves, the final reads show whether there is one.
-  if (serves(samples[index]) || !serves(control[index]) || ours >= usual ||
-      usual < 2) {
-    return "";
+  if (usual.calls.ok == 0 ||
+      ours.latency <= std::max(kFailingLatencyFactor * usual.latency,
+                               usual.latency + kFailingExtraLatency)) {
+    return std::nullopt;
   }
-  return absl::StrCat("fails ",
-                      request == RequestKind::kGet ? "reads" : "writes",
-                      "; nodes that serve them: ", ours, ", versus ", usual,
-                      " in a run without faults");
+  return Degradation{Degradation::Kind::kHigherLatency, ours, usual};
 }
 
 }  // namespace wringer::sim

@@ -1,4 +1,4 @@
-#include "sim/harness/liveness.h"
+#include "sim/harness/liveness/observe.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "engine/base/counted.h"
-#include "sim/harness/fair_world.h"
+#include "sim/harness/liveness/fair_world.h"
 #include "sim/harness/system/system.h"
 
 namespace wringer::sim {
@@ -306,7 +306,7 @@ void Liveness::StopClients() {
   facts_.clients_stopped_at = now();
   workload_.Stop();
   FindOutages();
-  if (success_rate_ && !testbed_.has_short_ending()) FindSuspectedOutages();
+  if (success_rate_ && !testbed_.has_short_ending()) FindDegradedService();
 }
 
 // ---- outages ----
@@ -318,10 +318,10 @@ bool Liveness::LastedToTheEnd(const Interval& time) const {
   });
 }
 
-void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
+std::vector<Suspicion> Liveness::OutagesOf(const Stream& stream, const StreamCalls& calls) {
   const std::vector<ServicePeriod>& periods = periods_.all();
   const Interval all{0, now()};
-  const std::size_t known = facts_.outages.size();
+  std::vector<Suspicion> outages;
   for (const ServicePeriod& period : periods) {
     const Nanos allowed = period.requirement.recovery_time;
     const std::optional<Waiver> waiver = period.requirement.WaiverOf(stream);
@@ -331,7 +331,7 @@ void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
                    period.time.length() - allowed + facts_.recovery_time);
     }
     for (const Interval& time : calls.Outages(period.time, allowed)) {
-      facts_.outages.push_back(
+      outages.push_back(
           {.stream = stream,
            .time = time,
            .calls = calls.TallyPending(time),
@@ -342,35 +342,39 @@ void Liveness::FindOutagesOf(const Stream& stream, const StreamCalls& calls) {
                             time.from_ns - period.time.from_ns < allowed / 4});
     }
   }
-  if (facts_.outages.size() == known) {
+  if (outages.empty()) {
     // In a fair world no fault begins, so it can judge such an outage.
     const std::optional<Waiver> otherwise =
         has_fair_world_ ? std::nullopt : std::optional(Waiver::kFaultsGoOn);
     for (const Interval& time : calls.Outages(all, facts_.recovery_time)) {
-      facts_.outages.push_back(
+      outages.push_back(
           {stream, time, calls.TallyPending(time), facts_.recovery_time,
            MainWaiver(periods, stream, time, otherwise), LastedToTheEnd(time)});
     }
   }
-  for (Outage& outage : absl::MakeSpan(facts_.outages).subspan(known)) {
+  for (Suspicion& outage : outages) {
     outage.last_response = calls.LastResponseBefore(outage.time.from_ns +
                                                     outage.recovery_time / 2);
   }
+  return outages;
 }
 
 void Liveness::FindOutages() {
   if (now() < facts_.recovery_time) return;
-  for (const auto& [stream, calls] : workload_.Calls().ByStreamSince(0)) {
-    FindOutagesOf(stream, calls);
-  }
+  const auto add = [this](const Stream& stream, const StreamCalls& calls) {
+    for (const Suspicion& outage : OutagesOf(stream, calls))
+      facts_.outages.emplace_back(outage);
+  };
+  for (const auto& [stream, calls] : workload_.Calls().ByStreamSince(0))
+    add(stream, calls);
   if (!facts_.outages.empty()) return;
   // Successful puts must not hide that every compare-and-set fails.
   for (const auto& [stream, calls] : workload_.Calls().ByKindSince(0)) {
-    if (stream.request < RequestKind::kGet) FindOutagesOf(stream, calls);
+    if (stream.request < RequestKind::kGet) add(stream, calls);
   }
 }
 
-void Liveness::FindSuspectedOutages() {
+void Liveness::FindDegradedService() {
   for (const ServicePeriod& period : periods_.all()) {
     const Nanos allowed = period.requirement.recovery_time;
     const Interval judged{period.time.from_ns + allowed, period.time.to_ns};
@@ -380,12 +384,12 @@ void Liveness::FindSuspectedOutages() {
     const bool last = &period == &periods_.current();
     facts_.rate_measured |=
         last && period.fault_free && HasEnoughCalls(calls, judged);
-    const auto overlaps = [&](const Outage& outage) {
-      return outage.time.from_ns < judged.to_ns &&
-             outage.time.to_ns > judged.from_ns;
+    const auto overlaps = [&](const TestedOutage& outage) {
+      const Interval& time = outage.suspicion().time;
+      return time.from_ns < judged.to_ns && time.to_ns > judged.from_ns;
     };
     if (absl::c_any_of(facts_.outages, overlaps)) continue;
-    for (Outage& suspect : success_rate_->SuspectedOutages(calls, judged)) {
+    for (Suspicion& suspect : success_rate_->SuspectedOutages(calls, judged)) {
       suspect.under_faults = !period.fault_free;
       if (suspect.under_faults &&
           !FailsTooOften(suspect.calls, /*faults_remain=*/true)) {
@@ -393,7 +397,7 @@ void Liveness::FindSuspectedOutages() {
       }
       suspect.recovery_time = allowed;
       suspect.lasted_to_end = LastedToTheEnd(judged);
-      suspected_outages_.push_back(std::move(suspect));
+      facts_.outages.emplace_back(suspect);
     }
   }
 }

@@ -1,4 +1,4 @@
-#include "sim/harness/fair_world.h"
+#include "sim/harness/liveness/fair_world.h"
 
 #include <algorithm>
 #include <optional>

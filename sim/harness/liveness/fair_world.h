@@ -9,8 +9,8 @@
 //
 // It needs a system that knows which nodes a request needs
 // (SystemTraits::white_box).
-#ifndef WR_SIM_HARNESS_FAIR_WORLD_H_
-#define WR_SIM_HARNESS_FAIR_WORLD_H_
+#ifndef WR_SIM_HARNESS_LIVENESS_FAIR_WORLD_H_
+#define WR_SIM_HARNESS_LIVENESS_FAIR_WORLD_H_
 
 #include <set>
 
@@ -32,4 +32,4 @@ bool FailsTooOften(const reports::Tally& calls, bool faults_remain);
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_HARNESS_FAIR_WORLD_H_
+#endif  // WR_SIM_HARNESS_LIVENESS_FAIR_WORLD_H_

@@ -1,4 +1,4 @@
-#include "sim/harness/service_periods.h"
+#include "sim/harness/liveness/service_periods.h"
 
 #include <algorithm>
 #include <utility>

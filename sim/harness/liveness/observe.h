@@ -8,8 +8,8 @@
 //
 // This class only observes. experiments.h tests what it has found with reruns,
 // and sim/verdict judges the result.
-#ifndef WR_SIM_HARNESS_LIVENESS_H_
-#define WR_SIM_HARNESS_LIVENESS_H_
+#ifndef WR_SIM_HARNESS_LIVENESS_OBSERVE_H_
+#define WR_SIM_HARNESS_LIVENESS_OBSERVE_H_
 
 #include <map>
 #include <optional>
@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "sim/harness/deployment.h"
-#include "sim/harness/service_periods.h"
-#include "sim/harness/success_rate.h"
+#include "sim/harness/liveness/service_periods.h"
+#include "sim/harness/liveness/success_rate.h"
 
 namespace wringer::sim {
 
@@ -43,12 +43,7 @@ class Liveness {
   // Stops the clients, and finds the outages. Later calls do nothing.
   void StopClients();
 
-  // Times of degraded service that a rerun has yet to confirm.
-  const std::vector<Outage>& suspected_outages() const {
-    return suspected_outages_;
-  }
-
- private:
+  private:
   Nanos now() const { return testbed_.world.scenario_now(); }
   void BeginStage();
   void RestartNodes();
@@ -70,9 +65,10 @@ class Liveness {
   void NoteUnreadyNodes();
   void NoteUnservedStreams();
   bool LastedToTheEnd(const reports::Interval& time) const;
-  void FindOutagesOf(const Stream& stream, const StreamCalls& calls);
+  std::vector<Suspicion> OutagesOf(const Stream& stream,
+ const StreamCalls& calls);
   void FindOutages();
-  void FindSuspectedOutages();
+  void FindDegradedService();
 
   Testbed& testbed_;
   Deployment& deployment_;
@@ -99,9 +95,8 @@ class Liveness {
   };
   std::map<NodeId, Readiness> readiness_;
   std::map<NodeId, UnreadyNode> unready_;  // as last seen unready
-  std::vector<Outage> suspected_outages_;
 };
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_HARNESS_LIVENESS_H_
+#endif  // WR_SIM_HARNESS_LIVENESS_OBSERVE_H_

@@ -3,12 +3,14 @@
 //
 // A run only raises a suspicion, by comparing its calls with those before the
 // first fault. The verdict rests on a control run (experiments.h).
-#ifndef WR_SIM_HARNESS_SUCCESS_RATE_H_
-#define WR_SIM_HARNESS_SUCCESS_RATE_H_
+#ifndef WR_SIM_HARNESS_LIVENESS_SUCCESS_RATE_H_
+#define WR_SIM_HARNESS_LIVENESS_SUCCESS_RATE_H_
 
 #include <map>
 #include <string>
 #include <vector>
+#include <optional>
+#include <span>
 
 #include "sim/harness/stream_calls.h"
 #include "sim/scenario/load_curve.h"
@@ -27,9 +29,8 @@ class SuccessRate {
   // time since the last fault.
   bool LooksRecovered(const CallsByStream& calls,
                       const reports::Interval& calm) const;
-  // The streams that did worse in `time` than expected, as outages without
-  // Outage::control_run_calls.
-  std::vector<Outage> SuspectedOutages(const CallsByStream& calls,
+  // The streams that did worse in `time` than expected, which the control run has yet to confirm.
+  std::vector<Suspicion> SuspectedOutages(const CallsByStream& calls,
                                        const reports::Interval& time) const;
 
  private:
@@ -55,31 +56,31 @@ bool IsConclusive(const CallsByStream& calls, const reports::Interval& time);
 bool HasEnoughOutages(const CallsByStream& calls,
                       const reports::Interval& time);
 
-// Sets suspect->control from the calls of the control run. Returns true if the
-// suspect is clearly worse than that. If the control run is too unsteady to
-// prove a defect, the suspect then has Waiver::kUnsteady.
-bool IsWorseThanControl(const CallsByStream& control, Nanos control_end,
-                        std::uint32_t nodes, Outage* suspect);
-// For such a suspect: true if the difference rests on so few outages that the
-// control run may have had none by chance.
-bool IsBasedOnFewOutages(const Outage& suspect);
-// For such a suspect: true if so many calls fail without faults that a short
-// control run may just have missed an episode like the suspect's.
-bool NeedsLongerControl(const Outage& suspect);
+// Compares a degraded service with the calls of a control run, which ended at
+// `control_end`.
+ControlComparison CompareWithControl(const Suspicion& suspect,
+                                     const CallsByStream& control,
+                                     Nanos control_end, std::uint32_t nodes);
+
+// For a suspect that is worse: true if the difference rests on so few outages
+// that the control run may have had none by chance.
+bool IsBasedOnFewOutages(const Suspicion& suspect,
+                         const reports::Tally& control);
+
+// For a suspect that is worse: true if so many calls fail without faults that a
+// short control run may just have missed an episode like the suspect's.
+bool NeedsLongerControl(const Suspicion& suspect,
+                        const reports::Tally& control);
 
 // True if the sample could be worse than that of a healthy node. `fastest` is
 // the latency of the run's fastest call of the same kind, or 0.
 bool IsSuspectSample(const NodeSample& sample, Nanos fastest);
-// A phrase such as "fails 48 of 100 writes, against 0 of 100 in a run without
-// faults". Empty unless `sample` is clearly worse than `control`.
-std::string DescribeDegradation(const NodeSample& sample,
-                                const NodeSample& control);
-// The same for samples[index], which is NodeSample::is_single_call_probe.
-// `control` has the corresponding samples.
-std::string DescribeFewerServingNodes(const std::vector<NodeSample>& samples,
-                                      const std::vector<NodeSample>& control,
-                                      std::size_t index);
+// Unset unless samples[index] is clearly worse than control[index], which is
+// the same measurement in the control run.
+std::optional<Degradation> DegradationOf(std::span<const NodeSample> samples,
+                                         std::span<const NodeSample> control,
+                                         std::size_t index);
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_HARNESS_SUCCESS_RATE_H_
+#endif  // WR_SIM_HARNESS_LIVENESS_SUCCESS_RATE_H_

@@ -1,7 +1,7 @@
 // Divides the time in which clients run into periods, and records for each
 // which requests had to succeed.
-#ifndef WR_SIM_HARNESS_SERVICE_PERIODS_H_
-#define WR_SIM_HARNESS_SERVICE_PERIODS_H_
+#ifndef WR_SIM_HARNESS_LIVENESS_SERVICE_PERIODS_H_
+#define WR_SIM_HARNESS_LIVENESS_SERVICE_PERIODS_H_
 
 #include <cstdint>
 #include <vector>
@@ -49,4 +49,4 @@ class ServicePeriods {
 
 }  // namespace wringer::sim
 
-#endif  // WR_SIM_HARNESS_SERVICE_PERIODS_H_
+#endif  // WR_SIM_HARNESS_LIVENESS_SERVICE_PERIODS_H_
