@@ -406,7 +406,10 @@ std::string RemediesText(const ReportCauses& causes, bool verbose,
   std::string out;
   for (std::size_t i = 0; i < causes.remedies.size(); ++i) {
     if (i == kMaxRemedies && !verbose) break;
-    out += LabeledVerbatim("Prevented by", {causes.remedies[i].settings});
+    const ReportRemedy& fix = causes.remedies[i];
+    out += LabeledVerbatim(
+        fix.runs_repaired == fix.runs_tried ? "Prevented by" : "Partial fix",
+        {absl::StrCat(fix.settings, "   ", RepairedRunsText(fix))});
     if (verbose) out += LabeledText("", causes.remedies[i].detail, style);
   }
   return out;
@@ -535,7 +538,9 @@ void WriteCauses(const RunReport& run, JsonWriter* json) {
   json->Key("preventions").Array();
   for (const ReportRemedy& remedy : causes.remedies) {
     json->Object().Field("settings", remedy.settings);
-    json->Field("text", remedy.text).Field("cost", remedy.detail).End();
+    json->Field("text", remedy.text).Field("cost", remedy.detail);
+    json->Field("runs_tried", remedy.runs_tried);
+    json->Field("runs_repaired", remedy.runs_repaired).End();
   }
   json->End().Field("reruns", causes.reruns);
   json->Field("budget_ended", causes.budget_ended);
@@ -651,6 +656,7 @@ std::string ExplanationText(const RunReport& report,
   return absl::StrCat(
       "\n", ExplanationTitle(report, style), "\n",
       StepsText(report.stories[0], verbose, style),
+      LabeledText("Not shown", OmittedFaultsText(report.stories[0]), style),
       LabeledVerbatim("Stack", report.failure->stack),
       LabeledText("Observed", ObservedText(report), style),
       LabeledVerbatim(
@@ -693,10 +699,22 @@ std::string RunFooterText(const RunReport& run, const Style& style) {
                       fits ? digest : "", "\n");
 }
 
+std::string RepairedRunsText(const ReportRemedy& fix) {
+  return absl::StrCat("in ", fix.runs_repaired, " of ",
+                      CountWithNoun(fix.runs_tried, "failed run"),
+                      fix.runs_tried == 1 ? "" : " tried");
+}
+
 std::string NeededCausesText(const ReportCauses& causes) {
   if (causes.needed_settings.empty()) return causes.needed_faults_text;
   return absl::StrCat(causes.needed_faults_text, "; ",
                       absl::StrJoin(causes.needed_settings, "; "));
+}
+
+std::string OmittedFaultsText(const ReportStory& story) {
+  if (story.omitted_suspects == 0) return "";
+  return CountWithNoun(story.omitted_suspects, "earlier fault") +
+         " that no rerun has ruled out";
 }
 
 std::string ShrunkText(const ReportFailure::ShrunkFrom& from) {

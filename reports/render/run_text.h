@@ -52,6 +52,11 @@ std::string RunJson(const RunReport& report,
 // "lost_writes" and "longest_outage".
 void WriteKeyMetrics(const RunReport& report, JsonWriter* json);
 
+// "in 5 of 8 failed runs tried".
+std::string RepairedRunsText(const ReportRemedy& fix);
+// "2 earlier faults that no rerun has ruled out"; empty if there are none.
+std::string OmittedFaultsText(const ReportStory& story);
+
 }  // namespace wringer::reports
 
 #endif  // WR_REPORTS_RENDER_RUN_TEXT_H_

@@ -249,7 +249,7 @@ struct ReportFault {
   std::string kind;    // "power-loss"
   std::string target;  // "n3 | the rest"
   Result result = kPlanned;
-  std::int64_t from_ns = 0;  // if it fired
+  std::int64_t from_ns = 0;  // if it fired; negative during the first start
   std::int64_t to_ns = 0;
   std::string effect;  // counted by the simulator: "214 messages stopped"
   std::string masked;  // why the fault, or a part of it, hit nothing
@@ -320,6 +320,8 @@ struct ReportStory {
   TxnDiagram diagram{};  // of an anomaly of transactions
   // Faults of that time that are not known to be causes; may be empty.
   std::string other_faults{};
+  // Earlier faults that may be causes too, but have no step.
+  std::uint64_t omitted_suspects = 0;
   std::vector<std::string> proof{};  // the checker's sentences, without `rule`
 };
 
@@ -353,6 +355,9 @@ struct ReportRemedy {
   std::string text;
   std::string detail;    // the cost of these settings
   std::string settings;  // "--set wal.sync=group"
+  // The failed runs that were repeated with them, and those that then passed.
+  std::uint64_t runs_tried = 1;
+  std::uint64_t runs_repaired = 1;
 };
 
 // Something that was seen during the run, such as an excerpt of a log.

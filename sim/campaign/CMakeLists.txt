@@ -36,6 +36,7 @@ wringer_library(
     sweep/build_id.cc
     sweep/seed_scenario.cc
     sweep/failures.cc
+    sweep/fix_trials.cc
     sweep/generated_run.cc
     sweep/host.cc
     sweep/kept_failures.cc
@@ -44,6 +45,8 @@ wringer_library(
     sweep/sweep.cc
     sweep/sweep_outcome.cc
     sweep/sweep_plan.cc
+    sweep/variations.cc
+    sweep/verification.cc
   HEADERS
     sweep/options.h
   DEPS

@@ -164,7 +164,7 @@ void Campaign::RunRound(const OnRecord& on_record,
 }
 
 bool Campaign::HasTimeLeft() const {
-  if (!failure_.ok()) return false;
+  if (!failure_.ok() || (options_.fail_fast && tally_.failed > 0)) return false;
   if (!options_.time_budget_ns || next_job_ < options_.min_runs) return true;
   const bool is_futile = tally_.inconclusive == tally_.runs &&
                          tally_.runs - resumed_runs_ >= kMaxRunsWithoutVerdict;

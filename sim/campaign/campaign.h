@@ -47,6 +47,7 @@ struct CampaignOptions {
   std::optional<std::int64_t> time_budget_ns;
   std::optional<std::uint64_t> max_runs;  // execute at most this many runs
   std::uint64_t min_runs = 0;             // these start even if the time is up
+  bool fail_fast = false;                 // start no run after one has failed
   std::optional<Part> part;               // execute only this part's runs
   std::string build;                      // written into each record
 };

@@ -16,7 +16,8 @@ SeedPlan::SeedPlan(std::vector<PlannedScenario> scenarios, std::uint64_t first,
   if (last) WR_CHECK(first <= *last);
   for (std::size_t i = 0; i < scenarios_.size(); ++i) {
     if (scenarios_[i].pinned_seed) {
-      pinned_runs_.push_back({i, *scenarios_[i].pinned_seed});
+      for (std::uint64_t k = 0; k <= scenarios_[i].variations; ++k)
+        pinned_runs_.push_back({i, *scenarios_[i].pinned_seed + k});
     } else {
       unpinned_scenarios_.push_back(i);
     }

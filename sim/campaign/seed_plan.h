@@ -2,7 +2,7 @@
 // resumed campaign continues with the same list.
 //
 // The order is:
-// 1. Each scenario that has a fixed seed (`pinned_seed`), once.
+// 1. Each scenario that has a fixed seed (`pinned_seed`), and its variations.
 // 2. The probes (sim/harness/nemesis/sites.h) below the first seed.
 // 3. All other scenarios with the first seed, then with the second seed, and so
 //    on. So even a short campaign runs each of them. If fuzzing takes a file as
@@ -38,6 +38,13 @@ struct PlannedScenario {
   std::vector<KnownFailure> known{};  // these do not fail its runs
   bool has_probes = false;            // it is fuzzed, and is a black box
 
+  // How many of the seeds after `pinned_seed` it also runs with
+  // (sweep/variations.h).
+  std::uint64_t variations = 0;
+
+  bool IsVariation(std::uint64_t seed) const {
+    return variations > 0 && seed != pinned_seed;
+  }
   bool is_kept() const { return !parent_scenarios.empty(); }
   const std::string& file() const {
     return unfuzzed_path.empty() ? path : unfuzzed_path;

@@ -14,6 +14,7 @@ wringer_library(
     reproduce/replay_command.cc
     reproduce/shrink_command.cc
     reproduce/stop_point.cc
+    reproduce/verify_command.cc
     run/guest_debugging.cc
     run/run_steps.cc
     run/run_command.cc

@@ -124,6 +124,9 @@ void AddCampaignOptions(CLI::App* app, sim::SweepOptions* sweep) {
                   "Continue the interrupted sweep in this results directory");
   app->add_flag("--force", sweep->force, "Resume even if the build differs");
   AddPartOptions(app, &sweep->parts);
+  app->add_flag("--fail-fast", sweep->fail_fast,
+                "Stop at the first failure that is not known")
+      ->excludes("--parts")->excludes("--part");
   AddReruns(app, &sweep->reruns);
   app->add_option("--junit", sweep->junit, "Write JUnit XML to this file");
   app->add_option("--html", sweep->html, "Write an HTML report to this file");
@@ -152,8 +155,8 @@ CLI::Option* AddRepeatedOption(CLI::App* app, const char* name,
 void AddReruns(CLI::App* app, std::optional<std::uint64_t>* reruns) {
   AddCountOption(
       app, "--reruns", reruns,
-      "Reruns to shrink and explain each failure; 0: none (default: a few "
-      "seconds' worth)");
+      "Reruns to shrink and explain each failure; 0: none (default: 3 to 300, "
+      "fewer for long runs)");
 }
 
 void AddSettings(CLI::App* app, std::vector<std::string>* settings) {

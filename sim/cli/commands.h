@@ -68,6 +68,11 @@ struct KeepOptions {
   std::string output;  // -o; empty: in the directory `kept`
 };
 
+struct VerifyOptions {
+  std::string scenario;  // a reference to a failure
+  sim::SweepOptions sweep;
+};
+
 struct ShrinkOptionsCli {
   std::string scenario;  // or a capsule
   std::optional<std::uint64_t> seed;
@@ -161,6 +166,7 @@ int QueryScenario(const CommonOptions& common, const QueryOptionsCli& options);
 int Doctor(const CommonOptions& common);
 int Deploy(const CommonOptions& common, const DeployOptions& options);
 int KeepFailure(const CommonOptions& common, const KeepOptions& options);
+int VerifyFix(const CommonOptions& common, const VerifyOptions& options);
 int ShrinkScenario(const CommonOptions& common,
                    const ShrinkOptionsCli& options);
 int CheckHistoryFile(const CommonOptions& common,

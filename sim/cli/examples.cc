@@ -38,6 +38,8 @@ constexpr Example kExamples[] = {
     {"compare", "scenarios/questions/async-or-sync.toml"},
     {"compare", "FILE --axis storage.engine=btree,lsm --best write_p99"},
     {"compare", "FILE --seeds 500 --runner parallel --parts 16"},
+    {"verify", "lost-ack-7f3a9c"},
+    {"verify", "kept/lost-ack-7f3a9c.toml --set wal.sync=group"},
     {"shrink", "lost-ack-7f3a9c --for 5min"},
     {"shrink", "scenarios/gallery/async-failover.toml -o small.toml"},
     {"crashcheck", "--run 'python3 save.py' --verify 'python3 load.py'"},

@@ -46,7 +46,7 @@ std::string VerbsOf(const CLI::App& command) {
 // A heading, and the commands below it.
 constexpr std::pair<Slice, Slice> kCommandGroups[] = {
     {"Everyday commands", "init run fuzz replay compare"},
-    {"Work with failures", "shrink keep sweep bundle"},
+    {"Work with failures", "shrink verify keep sweep bundle"},
     {"Test other programs and databases", "maelstrom crashcheck check"},
     {"Scenarios and the built-in database",
      "scenario playground mutants query deploy"},

@@ -109,15 +109,16 @@ Scenario CapsuleOf(const FinishedRun& run, CapsuleSpec about,
 // shows.
 absl::StatusOr<SavedFinding> WriteReports(const FinishedRun& run,
                                           const Scenario& capsule,
-                                          const Causes* causes,
+                                          std::optional<Causes> causes,
                                           const FindingLocation& place) {
+  if (causes && place.test_preventions) place.test_preventions(&*causes);
   const RunToReport printed{capsule,
                             run.result,
                             run.verdict,
                             place.scenario_path,
                             place.replay_command,
                             run.real_ns,
-                            causes,
+                            causes ? &*causes : nullptr,
                             place.directory};
   Reporter reporter(printed);
   TraceExcerpt trace(run.judged());
@@ -157,8 +158,9 @@ std::optional<ShrinkResult> Shrink(const FinishedRun& run,
   if (starts[0].workload.script == run.scenario.workload.script) {
     reruns->Remember(starts[0], TrialOf(run.judged(), target));
   }
-  ShrinkResult shrunk =
-      Shrinker(reruns, ShrinkOptionsFor(target), {}).RunFirstFailing(starts);
+  ShrinkOptions options = ShrinkOptionsFor(target);
+  options.keeps = run.scenario.source;
+  ShrinkResult shrunk = Shrinker(reruns, options, {}).RunFirstFailing(starts);
   if (!shrunk.reproduced || SizeOf(shrunk.scenario) == shrunk.before)
     return std::nullopt;
   return shrunk;
@@ -203,11 +205,11 @@ absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
   WR_RETURN_IF_ERROR(
       WriteFile(PathIn(place, kCapsuleFile), DumpScenario(capsule)));
   if (!HasTargetFailure(run.verdict) || options.runs == 0u)
-    return WriteReports(run, capsule, nullptr, place);
+    return WriteReports(run, capsule, std::nullopt, place);
   if (!HasGeneratedFaults(run.scenario)) {
     const Causes causes = FindCauses(
         run.judged(), SettingTrialsFor(run.scenario), std::move(options));
-    return WriteReports(run, capsule, &causes, place);
+    return WriteReports(run, capsule, causes, place);
   }
   TrialRunner reruns(run.scenario, TargetFailureOf(run.judged()),
                      std::move(options));
@@ -225,7 +227,7 @@ absl::StatusOr<SavedFinding> SaveFinding(const FinishedRun& run,
     }
   }
   const Causes causes = CausesAfterShrinking(run, &reruns);
-  return WriteReports(run, capsule, &causes, place);
+  return WriteReports(run, capsule, causes, place);
 }
 
 bool IsCompleteFinding(const std::string& directory) {
@@ -252,6 +254,7 @@ absl::StatusOr<SavedFinding> ExplainFinding(const FindingLocation& place,
   if (HasTargetFailure(run.verdict) && options.runs != 0u) {
     causes =
         FindCauses(run.judged(), SettingTrialsFor(capsule), std::move(options));
+    if (place.test_preventions) place.test_preventions(&*causes);
   }
   return SavedFinding{
       RunReportOf({capsule, run.result, run.verdict, place.scenario_path,
@@ -277,7 +280,7 @@ absl::StatusOr<SavedFinding> ReplaceFinding(const FinishedRun& shrunk,
   WR_RETURN_IF_ERROR(
       WriteScenarioFile(PathIn(place, kCapsuleFile), DumpScenario(capsule)));
   const Causes causes = CausesAfterShrinking(shrunk, reruns);
-  return WriteReports(shrunk, capsule, &causes, place);
+  return WriteReports(shrunk, capsule, causes, place);
 }
 
 absl::StatusOr<Scenario> CapsuleOfScenario(const std::string& path,

@@ -27,8 +27,10 @@ struct FindingLocation {
   std::string directory;       // created if it is missing
   std::string scenario_path;   // the scenario's path, for the reports
   std::string replay_command;  // the command that replays the saved failure
-  // Where it was found: CapsuleSpec::scenarios, runs and failed_runs.
+  // Where it was found: CapsuleSpec::scenarios, found_by, runs and failed_runs.
   CapsuleSpec origin{};
+  // May test the preventions on other failed runs, before they are reported.
+  std::function<void(Causes*)> test_preventions{};
 };
 
 struct SavedFinding {

@@ -688,6 +688,7 @@ std::optional<VerdictLine> LivenessLine(const JudgedRun& run,
     if (const TestedOutage* const slow = result.Get<TestedOutage>()) {
       line = {LineSign::kNeutral, labels.property, OutageText(run, *slow), ""};
       line.outcome = "slow, but not stuck";
+      line.kind = VerdictLine::kDetail;
     }
     if (line.text.empty() && !IsBackgroundWorkRule(result.rule))
       return std::nullopt;

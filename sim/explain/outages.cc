@@ -41,14 +41,15 @@ bool Overlap(const ReportOutage& a, const ReportOutage& b) {
 }
 
 // The calls that overlap a time, and the errors of those that did not succeed.
-// The clients after those of the workload make the final checks.
+// The clients after those of the workload make the final checks. `reads` selects
+// only the reads, or only the other calls.
 class Errors {
  public:
   Errors(const JudgedRun& run, const Interval& time,
-         std::uint64_t last_client = UINT64_MAX) {
+         std::uint64_t last_client, std::optional<bool> reads = {}) {
     const reports::History& history = run.result.history;
-    const auto count = [&](const auto& call, Slice error, Slice otherwise) {
-      if (call.client > last_client || call.call_ns >= time.to_ns ||
+    const auto count = [&](const auto& call, bool is_read, Slice error, Slice otherwise) {
+      if (reads == !is_read || call.client > last_client || call.call_ns >= time.to_ns ||
           call.return_ns < time.from_ns)
         return;
       ++all_;
@@ -59,14 +60,14 @@ class Errors {
       ++counts_[reports::PrintableText(error)];
     };
     for (const auto& op : history.ops())
-      count(op, history.name(op.error), "refused");
+      count(op, reports::IsRead(op), history.name(op.error), "refused");
     for (const auto& txn : history.transactions())
-      count(txn, history.name(txn.error), "conflict");
+      count(txn, txn.ReadsOnly(), history.name(txn.error), "conflict");
     for (const auto& call : history.exchanges()) {
       if (call.ok() || !reports::WasServed(history, call))
-        count(call, history.name(call.error), "refused");
+        count(call, call.ReadsOnly(), history.name(call.error), "refused");
     }
-    for (const auto& scan : history.scans()) count(scan, "", "failed scan");
+    for (const auto& scan : history.scans()) count(scan, true, "", "failed scan");
   }
 
   bool any() const { return failed_ > 0; }
@@ -278,31 +279,18 @@ std::optional<Interval> UnservedTimeOf(const RunResult& result,
 }
 
 std::string OutageFacts(const JudgedRun& run, const Interval& time) {
-  std::vector<std::string> sentences;
-  if (const Errors errors(run, time); errors.any()) {
-    sentences.push_back(absl::StrCat(
-        "Between ", reports::ShortDuration(time.from_ns), " and ",
-        reports::ShortDuration(time.to_ns), ", ", errors.ShareText("call"),
-        " did not succeed: ", errors.ListText(), "."));
+  std::vector<std::string> parts;
+  for (const bool reads : {false, true}) {
+    const Errors errors(run, time, UINT64_MAX, reads);
+    if (!errors.any()) continue;
+    parts.push_back(absl::StrCat(
+        errors.ShareText(reads ? "read" : HasPlainRequests(run.result) ? "request" : "write"),
+        " did not succeed: ", errors.ListText()));
   }
-  const Streams streams(
-      run.result,
-      std::max(run.result.load_ended, run.result.liveness.clients_stopped_at));
-  const auto lacked_replica = [&](const Interval& outage) {
-    return outage.from_ns < time.to_ns && time.from_ns < outage.to_ns &&
-           LacksOneReplica(run.result.ledger, outage);
-  };
-  for (const reports::StreamAvailability& stream : streams.all()) {
-    const settings::InputError why =
-        FindSinglePointOfFailure(run.scenario, stream.is_read_stream);
-    if (why.ok() || absl::c_none_of(stream.service.outages(), lacked_replica))
-      continue;
-    const std::string sentence =
-        absl::StrCat("By design, ", why.message, "; ", why.help, ".");
-    if (!absl::c_linear_search(sentences, sentence))
-      sentences.push_back(sentence);
-  }
-  return absl::StrJoin(sentences, " ");
+  if (parts.empty()) return "";
+  return absl::StrCat("Between ", reports::ShortDuration(time.from_ns), " and ",
+                      reports::ShortDuration(time.to_ns), ", ",
+                      absl::StrJoin(parts, "; "), ".");
 }
 
 }  // namespace wringer::sim

@@ -263,7 +263,7 @@ std::string NotNeededText(const ShrinkReport& story) {
   std::string out;
   if (!parts.empty()) {
     out =
-        WrapText(absl::StrCat("Not needed: ", absl::StrJoin(parts, ", "), "."),
+        WrapText(absl::StrCat("This smaller scenario omits: ", absl::StrJoin(parts, ", "), "."),
                  "", "  ");
   }
   const std::string seeds = SeedsText(story.tolerance);

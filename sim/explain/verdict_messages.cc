@@ -50,7 +50,7 @@ std::string IdleFaultsText(const Ledger& ledger) {
 std::string WhyMissed(const RunResult& result, const FaultSpec& step) {
   const LedgerEntry* const entry = result.ledger.Find(step.id);
   if (entry != nullptr && entry->happened() && WasCutShort(*entry, result)) {
-    return absl::StrCat("the load ended after ",
+    return absl::StrCat("the run healed it after ",
                         ShortDuration(entry->ended_at - entry->fired_at),
                         " of its ", ShortDuration(entry->fault.duration->low),
                         "; raise run.length, or leave out `for`");

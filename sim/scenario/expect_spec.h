@@ -136,6 +136,18 @@ std::vector<Slice> NonDefaultExpectKeys(const ExpectSpec& expect);
 // permitted, but no longer required.
 ExpectSpec GuaranteesOnly(const ExpectSpec& expect);
 
+// How a failure was found, so that `wringer verify` can search in the same way.
+struct FoundBy {
+  bool fuzzed = false;  // otherwise the scenario ran as it is written
+  bool beyond = false;  // --beyond
+  std::string feature{};
+  std::vector<std::string> settings{};  // of --set
+  // The ids of the saved faults that did not fire in the failing run.
+  std::vector<std::string> unfired_faults{};
+
+  bool operator==(const FoundBy&) const = default;
+};
+
 // Describes the fixed bug that a scenario tests. If the bug's violation appears
 // again but the design allows it, the run passes with a warning.
 struct RegressionSpec {
@@ -145,6 +157,11 @@ struct RegressionSpec {
   // The scenario files that have found the failure. See
   // sim/campaign/sweep/kept_failures.h.
   std::vector<std::string> scenarios{};
+  // These are as in CapsuleSpec.
+  std::optional<FoundBy> found_by{};
+  std::uint64_t runs = 0;
+  std::uint64_t failed_runs = 0;
+
   bool operator==(const RegressionSpec&) const = default;
 };
 
@@ -188,6 +205,7 @@ struct CapsuleSpec {
   // frequent, and how many of them showed it.
   std::uint64_t runs = 0;
   std::uint64_t failed_runs = 0;
+  std::optional<FoundBy> found_by{};  // unset before version 0.5
   std::string summary;
   // When the violation was seen, in scenario time; 0: at the end of the run.
   Nanos at = 0;
@@ -211,7 +229,16 @@ struct MatrixSpec {
     std::vector<std::string> values;
     bool operator==(const Axis&) const = default;
   };
+  // Settings with a name, which is a value of the axis kDesignAxis.
+  struct Design {
+    std::string name;
+    std::vector<std::pair<std::string, std::string>> settings;
+    bool operator==(const Design&) const = default;
+  };
+  static constexpr char kDesignAxis[] = "design";
+
   std::vector<Axis> axes;  // sorted by key
+  std::vector<Design> designs;
   std::uint64_t seeds = 16;
   std::vector<std::pair<std::string, std::string>> baseline;  // sorted by key
   std::vector<std::string> where;  // like --where and --best of `compare`

@@ -1,6 +1,7 @@
 #include "sim/triage/capsule.h"
 
 #include <vector>
+#include <iterator>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "sim/harness/system/host_system.h"
 #include "sim/triage/materialise.h"
 #include "sim/triage/signature.h"
+#include "absl/algorithm/container.h"
 
 namespace wringer::sim {
 namespace {
@@ -58,12 +60,41 @@ Scenario MakeCapsule(const JudgedRun& run, CapsuleSpec about) {
   const Violation* const principal = run.verdict.principal_violation();
   about.at =
       principal == nullptr ? 0 : std::max<Nanos>(0, principal->time.to_ns);
+  if (about.found_by) {
+    std::vector<std::string>& unfired = about.found_by->unfired_faults;
+    unfired.clear();
+    for (const LedgerEntry& entry : result.ledger.entries()) {
+      if (!entry.fired) unfired.push_back(entry.fault.id);
+    }
+  }
   const Signature signature = about.signature.value_or(SignatureToSave(run));
   Scenario capsule =
       MakeCapsule(run.scenario, result.seed, signature, std::move(about));
   if (const HostSystem* host = HostSystemOf(run.scenario))
     host->RecordHostInfo(result, &capsule);
   return capsule;
+}
+
+CapsuleSpec OriginOfRun(const Scenario& scenario, FoundBy command) {
+  CapsuleSpec origin;
+  const auto inherit = [&](const auto& saved) {
+    origin.runs = saved.runs;
+    origin.failed_runs = saved.failed_runs;
+    origin.found_by = saved.found_by;
+    if (!origin.found_by) return;
+    absl::c_copy(command.settings, std::back_inserter(origin.found_by->settings));
+  };
+  std::erase_if(command.settings, [](const std::string& setting) {
+    return setting.starts_with("deployment");  // it may be a password
+  });
+  if (scenario.capsule) {
+    inherit(*scenario.capsule);
+  } else if (scenario.regression && !scenario.regression->scenarios.empty()) {
+    inherit(*scenario.regression);
+  } else {
+    origin.found_by = std::move(command);
+  }
+  return origin;
 }
 
 Signature SignatureToSave(const JudgedRun& run) {

@@ -24,6 +24,10 @@ namespace wringer::sim {
 
 inline constexpr std::size_t kMaxCheckpoints = 256;
 
+// Sets CapsuleSpec::found_by for a run of `scenario` that `command` has made. A
+// saved or kept failure passes on how it was found, and how often.
+CapsuleSpec OriginOfRun(const Scenario& scenario, FoundBy command);
+
 // The signature under which a run is saved. A shrunk run may print other lines
 // first than its original, so the capsule's signature stays if it matches.
 // REQUIRES: the verdict has a signature.

@@ -206,6 +206,7 @@ class SettingSearch {
     for (std::uint64_t i = 1; i <= other_seeds_; ++i) {
       if (!passes(Try(WithSeed(i), settings))) return {};
     }
+    prevention.runs_tried = prevention.runs_repaired = 1 + other_seeds_;
     return prevention;
   }
 

@@ -38,6 +38,9 @@ struct Prevention {
   std::string needed_setting{};
   WriteCost write_cost{};
   std::uint64_t clients = 0;  // if it was also tested with more clients
+  // The failed runs that were repeated with the change, and those that passed.
+  std::uint64_t runs_tried = 1;
+  std::uint64_t runs_repaired = 1;
 };
 
 // What happens if the last needed crash comes a little earlier or later.

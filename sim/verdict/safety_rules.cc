@@ -420,6 +420,8 @@ class SafetyRules {
       const auto most = scenario_.expect.lost_acks;
       const bool tolerated = rule == Rule::kLostAcks && most > 0u;
       check.guaranteed |= tolerated && check.violations > *most;
+      // A number of tolerated losses is checked, even if none is lost.
+      check.guaranteed |= tolerated && check.violations == 0;
       if (!check.guaranteed) {
         result.waiver = tolerated ? Waiver::kScenario
                         : rule == Rule::kExpiry

@@ -265,17 +265,19 @@ std::string SweepVerdict(const SweepOutcome& o) {
   return absl::StrCat(word, reason.empty() ? "" : "   ", reason);
 }
 
+std::string SweepFindingsText(const SweepOutcome& o, const Style& style, bool verbose) {
+  return absl::StrCat(FailuresText(o, style, verbose), ProblemsText(o, style),
+      LabeledRow("Report", o.results_directory.empty()
+                               ? ""
+                               : o.results_directory + "/report.html"));
+}
+
 std::string SweepText(const SweepOutcome& o, const Style& style, bool verbose) {
   const ExitCode code = o.exit_code();
   const Color color = code == kHeld           ? Color::kGood
                       : code == kInconclusive ? Color::kWarn
                                               : Color::kBad;
-  return absl::StrCat(
-      SummaryRows(o, verbose), FailuresText(o, style, verbose),
-      ProblemsText(o, style),
-      LabeledRow("Report", o.results_directory.empty()
-                               ? ""
-                               : o.results_directory + "/report.html"),
+  return absl::StrCat(SummaryRows(o, verbose), SweepFindingsText(o, style, verbose),
       style.Colorize(color, SweepVerdict(o)), "\n");
 }
 

@@ -34,6 +34,9 @@ std::string SweepAnnotations(const SweepOutcome& outcome);
 // What fuzzing varies in this scenario, as one line.
 std::string FuzzedText(const Scenario& base);
 
+// The part of SweepText between its counts and its verdict.
+std::string SweepFindingsText(const SweepOutcome& o, const reports::Style& style, bool verbose);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_CAMPAIGN_REPORT_SWEEP_REPORT_H_

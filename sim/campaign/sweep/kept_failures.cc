@@ -64,7 +64,7 @@ absl::StatusOr<Scenario> CapsuleToKeep(const KeepRequest& request,
     }
   }
   if (is_saved) return scenario;
-  CapsuleSpec about;
+  CapsuleSpec about = OriginOfRun(scenario, {.settings = request.settings});
   about.summary =
       BriefReportOf({run.scenario, run.result, run.verdict, request.path, ""})
           .headline;
@@ -85,8 +85,8 @@ std::string KnownTableToml(const CapsuleSpec& saved,
     absl::StrAppend(
         &text, "known.max_rate = ",
         *settings::ShareCodec::Write(MaxRateOf(saved.failed_runs, saved.runs)),
-        "  # found in ", saved.failed_runs, " of ", Plural(saved.runs, "run"),
-        "\n");
+        "  # the highest rate that ", saved.failed_runs, " of ", Plural(saved.runs, "run"),
+        " leaves plausible\n");
   }
   text += "known.match = [\n";
   for (const Signature& signature : match)
@@ -110,7 +110,7 @@ std::string KeptFailureToml(Scenario kept, std::vector<std::string> scenarios,
   kept.regression = RegressionSpec{
       saved.signature->rule,
       absl::StrCat("seed ", SeedText(seed), ", ", GetBuildInfo().commit), "",
-      std::move(scenarios)};
+      std::move(scenarios), saved.found_by, saved.runs, saved.failed_runs};
   return absl::StrCat("# Kept by `wringer keep`. Its signature: ",
                       SignatureText(*saved.signature), "\n\n", known,
                       DumpDifferences(kept));

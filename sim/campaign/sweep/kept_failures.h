@@ -5,7 +5,8 @@
 //   kept/lost-ack-64c2f1.toml    regression.scenarios = ["first.toml"]
 //
 // A sweep of a scenario runs its kept failures first, as they are written. One
-// with a [known] table also says which failures do not fail that sweep.
+// with a [known] table also says which failures do not fail that sweep. Any other
+// one also runs in a few variations (variations.h).
 #ifndef WR_SIM_CAMPAIGN_SWEEP_KEPT_FAILURES_H_
 #define WR_SIM_CAMPAIGN_SWEEP_KEPT_FAILURES_H_
 
@@ -49,6 +50,7 @@ struct KeepRequest {
   Scenario scenario;  // its content, with the seed set
   bool mark_as_known = false;
   std::string output{};  // a file; empty: in the `kept` directories
+  std::vector<std::string> settings{};  // of --set; `scenario` has them
 };
 
 // Runs the failure, and writes it as a kept one. Returns the written files.

@@ -50,6 +50,9 @@ struct SweepOptions {
   bool github = false;  // print annotations for GitHub on stdout
   bool jsonl = false;   // print each run record on stdout when it is complete
   std::optional<std::uint64_t> reruns;  // --reruns, for each failure
+  // The kept runs are those of `verify`, which itself checks their faults.
+  bool verifies = false;
+  bool fail_fast = false;  // start no run after the first new failure
 };
 
 struct ScoreOptions {
@@ -73,6 +76,9 @@ struct CompareOptions {
   std::uint64_t first_seed = 1;
   std::optional<std::uint64_t> seeds;  // for each design
   int workers = 0;                     // 0: one for each core
+  // --fuzz or --no-fuzz: also run under generated faults. Unset: if the scenario
+  // writes a guarantee.
+  std::optional<bool> fuzz;
   std::string format = "text";         // text | json | csv | md
   std::string html;                    // write the HTML page here
   PartFlags parts;

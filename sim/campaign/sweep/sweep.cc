@@ -22,6 +22,9 @@
 #include "sim/harness/system/host_system.h"
 #include "sim/triage/files.h"
 #include "sim/triage/signature.h"
+#include "sim/campaign/sweep/variations.h"
+#include "sim/triage/capsule.h"
+#include "sim/campaign/sweep/fix_trials.h"
 
 namespace wringer::sim {
 namespace {
@@ -31,6 +34,8 @@ constexpr std::size_t kMaxExplainedBuckets = 16;
 // Passing runs are repeated, so that nondeterministic code is noticed.
 constexpr std::uint64_t kPassedRunsPerReplay = 50;
 constexpr std::size_t kMaxPassedReplays = 16;
+// A suggested fix is tried on this many failed runs at most.
+constexpr std::size_t kMaxRunsPerFix = 8;
 constexpr std::uint64_t kDefaultWorkerBytes = std::uint64_t{2} << 30;
 
 CampaignOptions CampaignOptionsOf(const SweepOptions& options,
@@ -53,6 +58,7 @@ CampaignOptions CampaignOptionsOf(const SweepOptions& options,
   limits.max_runs = options.runs;
   if (options.swarm.enabled && options.time_budget_ns > 0)
     limits.min_runs = plan.scenarios().size();
+  limits.fail_fast = options.fail_fast;
   limits.part = part;
   limits.build = BuildId();
   return limits;
@@ -154,8 +160,8 @@ SwarmFlags Sweep::FlagsOf(const PlannedScenario& planned) const {
 
 std::string Sweep::RunCommandLineOf(const PlannedScenario& planned,
                                     std::uint64_t seed) const {
-  std::vector<std::string> settings;
-  if (!planned.is_kept()) settings = options_.settings;
+  std::vector<std::string> settings =
+      planned.is_kept() ? VariationSettings(planned, seed) : options_.settings;
   if (ForcesFullEnding(planned, seed)) settings.push_back("run.ending=full");
   return RunCommandLine("run", FlagsOf(planned),
                         planned.path == kSwarmPath ? "" : planned.file(), seed,
@@ -172,6 +178,7 @@ bool Sweep::ForcesFullEnding(const PlannedScenario& planned,
 
 ParseResult Sweep::ScenarioOf(const PlannedScenario& planned,
                               std::uint64_t seed, bool is_fatal) {
+  if (planned.IsVariation(seed)) return LoadVariation(planned, seed);
   if (planned.has_probes) return probes_.at(planned.path).Generate(seed);
   return (is_fatal ? ScenarioOfFatalSeed : ScenarioOfSeed)(
       FlagsOf(planned), planned.scenario, seed);
@@ -185,7 +192,8 @@ RunRecord Sweep::RunSeed(const PlannedScenario& planned, std::uint64_t seed) {
   if (ForcesFullEnding(planned, seed)) run.scenario->run.ending = Ending::kFull;
   const std::int64_t probe_cpu_ns = CpuNanosWithChildren() - began;
   const bool is_one_of_many =
-      !planned.is_kept() && (options_.swarm.enabled || !planned.pinned_seed);
+      planned.is_kept() ? planned.IsVariation(seed) || options_.verifies
+                        : options_.swarm.enabled || !planned.pinned_seed;
   RunRequest one{*run.scenario,  seed,     RunCommandLineOf(planned, seed),
                  is_one_of_many, &stacks_, &coverage_,
                  planned.known};
@@ -210,6 +218,12 @@ void Sweep::OnRecord(const RunRecord& record) {
   if (const auto probes = probes_.find(record.scenario);
       probes != probes_.end())
     probes->second.RecordReachedSites(record.seed, record);
+  if (record.verdict == RunVerdict::kFailed) {
+    std::set<RunKey>& runs =
+        failed_runs_[{record.signature, plan_.Find(record.scenario)->file()}];
+    runs.insert(run);
+    if (runs.size() > kMaxRunsPerFix) runs.erase(std::prev(runs.end()));
+  }
   if (record.verdict == RunVerdict::kPassed) {
     passed_run_digests_[run] = record.digest;
     if (passed_run_digests_.size() > kMaxPassedReplays)
@@ -255,8 +269,13 @@ void Sweep::RepeatInThisProcess() {
 }
 
 CapsuleSpec Sweep::OriginOf(const FailureBucket& bucket) const {
-  CapsuleSpec origin;
-  origin.signature = bucket.signature;
+  const auto origin_of = [this](const PlannedScenario& planned) {
+    const SwarmFlags flags = FlagsOf(planned);
+    FoundBy command{flags.enabled, flags.beyond_fault_tolerance, flags.feature};
+    if (!planned.is_kept()) command.settings = options_.settings;
+    return OriginOfRun(planned.scenario, std::move(command));
+  };
+  CapsuleSpec origin = origin_of(*plan_.Find(bucket.examples[0].scenario));
   std::set<std::string> files;
   for (const auto& [path, place] : bucket.scenarios) {
     const PlannedScenario& planned = *plan_.Find(path);
@@ -267,11 +286,38 @@ CapsuleSpec Sweep::OriginOf(const FailureBucket& bucket) const {
     if (planned.pinned_seed ||
         place.count * origin.runs < origin.failed_runs * runs)
       continue;
+    origin = origin_of(planned);
     origin.runs = runs;
     origin.failed_runs = place.count;
   }
+  origin.signature = bucket.signature;
   origin.scenarios = {files.begin(), files.end()};
   return origin;
+}
+
+void Sweep::TryFixesOnFailedRuns(const FailureBucket& bucket,
+                                 const RerunOptions& reruns, Causes* causes) {
+  const std::string& file = plan_.Find(bucket.examples[0].scenario)->file();
+  const std::set<RunKey>& failed = failed_runs_[{bucket.signature, file}];
+  std::vector<RunKey> runs(failed.begin(), failed.end());
+  runs.resize(std::min<std::uint64_t>(runs.size(), reruns.runs.value_or(runs.size())));
+  const auto changed = [&](std::size_t run, const SettingsChange& change) {
+    const auto& [seed, path] = runs[run];
+    const PlannedScenario& planned = *plan_.Find(path);
+    std::vector<std::string> settings =
+        planned.is_kept() ? VariationSettings(planned, seed) : options_.settings;
+    absl::c_copy(change.settings, std::back_inserter(settings));
+    ParseResult result = LoadSwarm(planned.file(), settings);
+    if (!result.ok()) return result;
+    result = planned.has_probes
+                 ? probes_.at(path).GenerateFrom(*result.scenario, seed)
+                 : ScenarioOfSeed(FlagsOf(planned), *result.scenario, seed);
+    if (result.ok()) result.scenario->seed = seed;
+    if (result.ok() && ForcesFullEnding(planned, seed))
+      result.scenario->run.ending = Ending::kFull;
+    return result;
+  };
+  CountRepairedRuns(bucket.signature, runs.size(), changed, reruns, causes);
 }
 
 absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
@@ -301,8 +347,12 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
     failure->keep_command =
         absl::StrCat(ProgramName(), " keep ", reference, " --known");
   }
-  const FindingLocation place{failure->directory, planned.file(),
-                              failure->replay_command, OriginOf(bucket)};
+  const RerunOptions reruns{options_.reruns, workers(), [&](std::uint64_t runs) {
+    return end.tick(failure->name, runs);
+  }};
+  const FindingLocation place{
+      failure->directory, planned.file(), failure->replay_command, OriginOf(bucket),
+      [&](Causes* causes) { TryFixesOnFailedRuns(bucket, reruns, causes); }};
   // What an earlier call has saved may have been shrunk or edited since.
   const bool was_saved = IsCompleteFinding(place.directory);
   if (!was_saved) {
@@ -320,10 +370,6 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
     return absl::OkStatus();
   }
   MakePrincipal(bucket.signature, &run.verdict);
-  const auto tick = [&](std::uint64_t runs) {
-    return end.tick(failure->name, runs);
-  };
-  const RerunOptions reruns{options_.reruns, workers(), tick};
   absl::StatusOr<SavedFinding> found =
       was_saved ? ExplainFinding(place, bucket.signature, reruns)
                 : SaveFinding(run, place, reruns);
@@ -337,7 +383,6 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
     outcome->nondeterministic_runs.push_back(failure->name);
     outcome->divergence = saved.divergence;
   }
-  failure->headline = saved.report.headline;
   failure->report =
       std::make_shared<reports::RunReport>(std::move(saved.report));
   return absl::OkStatus();
@@ -387,6 +432,7 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
           : int(std::max<std::int64_t>(
                 1, tally.real_ns / std::max<std::int64_t>(1, end.real_ns)));
   outcome.interrupted = !end.tick("", 0);
+  outcome.stopped_at_failure = options_.fail_fast && tally.failed > 0;
   outcome.is_fuzzing = options_.swarm.enabled;
   outcome.results_directory = results_.path();
   outcome.command = RepeatCommandLine(options_, outcome);
@@ -406,7 +452,7 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
   if (options_.parts.parts == 0)
     outcome.cpu.other_ns =
         std::max<std::int64_t>(0, after_runs - campaign_.own_cpu_ns());
-  if (!outcome.interrupted && end.missing_parts.empty()) {
+  if (!outcome.interrupted && !outcome.stopped_at_failure && end.missing_parts.empty()) {
     outcome.marks_missed = MarksMissed(plan_, tally);
     outcome.missed_steps = StepsMissed(plan_, tally);
     RepeatPassedRuns(end, &outcome);

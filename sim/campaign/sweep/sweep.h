@@ -16,6 +16,7 @@
 #include "sim/campaign/sweep/options.h"
 #include "sim/campaign/sweep/probes.h"
 #include "sim/campaign/sweep/sweep_outcome.h"
+#include "sim/triage/causes.h"
 
 namespace wringer::sim {
 
@@ -69,6 +70,7 @@ class Sweep {
   absl::Status SaveFailures(const SweepEnd& end, SweepOutcome* outcome);
   absl::Status Save(const SweepEnd& end, bool may_rerun, SweepFailure* failure,
                     SweepOutcome* outcome);
+  void TryFixesOnFailedRuns(const FailureBucket& bucket, const RerunOptions& reruns, Causes* causes);
   CapsuleSpec OriginOf(const FailureBucket& bucket) const;
 
   const SweepOptions& options_;
@@ -82,6 +84,8 @@ class Sweep {
   // The digests of the passed runs with the highest seeds. They do not depend
   // on the order in which runs end.
   std::map<RunKey, std::uint64_t> passed_run_digests_;
+  // The first few of each failure, by its signature and file.
+  std::map<std::pair<Signature, std::string>, std::set<RunKey>> failed_runs_;
   // Failed runs of another build or scenario, which --force accepts.
   std::set<RunKey> outdated_failed_runs_;
   std::map<std::string, FailureBucket> failures_;  // the outcome points to them

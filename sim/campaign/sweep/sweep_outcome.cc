@@ -142,10 +142,11 @@ std::vector<std::string> UntestedScenarios(const SeedPlan& plan,
                                            const Tally& tally) {
   std::vector<std::string> paths = tally.UntestedScenarios();
   // Generated runs make up for a run as written, unless it has limits to judge.
+  // A kept run that must test something is inconclusive by itself.
   std::erase_if(paths, [&plan](const std::string& path) {
     const PlannedScenario& planned = *plan.Find(path);
-    return !planned.unfuzzed_path.empty() &&
-           !HasLimitsToJudge(planned.scenario);
+    return planned.variations > 0 || (!planned.unfuzzed_path.empty() &&
+           !HasLimitsToJudge(planned.scenario));
   });
   return paths;
 }

@@ -32,7 +32,7 @@ struct StepCoverage {
 struct SweepFailure {
   const FailureBucket* bucket = nullptr;
   std::string name;            // "lost-ack-7f3a9c"
-  std::string headline;        // of the saved run, which may be shrunk
+  std::string headline;        // of the example as it was found
   std::string directory;       // of the finding (sim/explain/finding.h)
   std::string replay_command;  // the command that replays it
   // That of the saved run. Null if it was not repeated: then `directory` has
@@ -83,6 +83,7 @@ struct SweepOutcome {
   std::int64_t real_ns = 0;  // elapsed real time of this process
   int workers = 1;
   bool interrupted = false;
+  bool stopped_at_failure = false;  // by --fail-fast
   bool is_fuzzing = false;  // the runs are those of `fuzz`
   // This process only collected results, and planned runs are missing. Always
   // false if the sweep began with --for or --runs.

@@ -23,6 +23,7 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/triage/files.h"
 #include "sim/triage/signature.h"
+#include "sim/campaign/sweep/variations.h"
 
 namespace wringer::sim {
 namespace {
@@ -169,6 +170,7 @@ class Planner {
                                    scenario.seed.value_or(1)});
     if (is_new && scenario.known)
       AddKnown({kept.path, *scenario.known}, &place->second);
+    if (!scenario.known) place->second.variations = kKeptVariations;
     return place->second;
   }
 

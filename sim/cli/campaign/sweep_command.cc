@@ -120,7 +120,8 @@ class SweepCommand {
     if (interrupted != 0 || !missing_.empty() || unfinished_ ||
         !campaign_->lost_runs().empty() || campaign_->tally().runs == 0)
       return false;
-    return options_.time_budget_ns > 0 || !HasMissingRuns();
+    return options_.time_budget_ns > 0 || !HasMissingRuns() ||
+           (options_.fail_fast && campaign_->tally().failed > 0);
   }
 
   int PrintResultsDirectory() const {
@@ -283,21 +284,8 @@ class SweepCommand {
   }
 
   int Conclude(std::int64_t real_ns) {
-    StatusLine status(common_, StatusLine::kEveryHalfMinute);
-    const auto reference = [this](const std::string& name,
-                                  const std::string& directory) {
-      return FailureReference(common_, name, directory);
-    };
-    const auto tick = [&status](const std::string& name, std::uint64_t reruns) {
-      if (status.IsRedrawDue())
-        status.Show(absl::StrCat(
-            "  ", name.empty() ? "testing determinism" : "examining " + name,
-            ": ", sim::Plural(reruns, "rerun")));
-      return interrupted == 0;
-    };
     const absl::StatusOr<sim::SweepOutcome> outcome =
-        sweep_->Conclude({real_ns, missing_, unfinished_, reference, tick});
-    status.Clear();
+        ConcludeWithProgress(common_, {real_ns, missing_, unfinished_}, &*sweep_);
     if (!outcome.ok()) return PrintToolError(outcome.status());
     if (IsFinished()) results_->MarkFinished().IgnoreError();
     if (common_.json) {

@@ -6,6 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "sim/triage/signature.h"
+#include "sim/cli/failure_reference.h"
+#include "sim/cli/campaign/parts.h"
 
 namespace wringer::cli {
 namespace {
@@ -84,6 +86,24 @@ void SweepProgress::OnRecord(const sim::RunRecord& record, bool new_bucket) {
                    " ", ClockText(real_ns()), "  found ",
                    sim::FailureName(record.signature), " with seed ",
                    sim::SeedText(record.seed), " of ", record.scenario, "\n"));
+}
+
+absl::StatusOr<sim::SweepOutcome> ConcludeWithProgress(
+    const CommonOptions& common, sim::SweepEnd end, sim::Sweep* sweep) {
+  StatusLine status(common, StatusLine::kEveryHalfMinute);
+  end.reference = [&common](const std::string& name, const std::string& directory) {
+    return FailureReference(common, name, directory);
+  };
+  end.tick = [&status](const std::string& name, std::uint64_t reruns) {
+    if (status.IsRedrawDue())
+      status.Show(absl::StrCat(
+          "  ", name.empty() ? "testing determinism" : "examining " + name,
+          ": ", sim::Plural(reruns, "rerun")));
+    return interrupted == 0;
+  };
+  absl::StatusOr<sim::SweepOutcome> outcome = sweep->Conclude(end);
+  status.Clear();
+  return outcome;
 }
 
 }  // namespace wringer::cli

@@ -11,6 +11,7 @@
 #include "reports/render/style.h"
 #include "sim/campaign/tally.h"
 #include "sim/cli/terminal.h"
+#include "sim/campaign/sweep/sweep.h"
 
 namespace wringer::cli {
 
@@ -48,6 +49,11 @@ class SweepProgress {
   std::size_t discovery_count_ = 0;
   std::string note_;
 };
+
+// Calls Sweep::Conclude, and shows the progress of its reruns. Sets the
+// functions of `end`.
+absl::StatusOr<sim::SweepOutcome> ConcludeWithProgress(
+    const CommonOptions& common, sim::SweepEnd end, sim::Sweep* sweep);
 
 }  // namespace wringer::cli
 

@@ -127,8 +127,8 @@ int CompareWithCapsule(const CommonOptions& common, const sim::FinishedRun& run,
     return sim::kHeld;
   }
   say(absl::StrCat("FAIL   the run does not match the capsule\n", *difference,
-                   "  if you have changed the code, add --force: the same "
-                   "faults then test the new code\n"));
+                   "  if you have changed the code, use `verify` to test the fix, "
+                   "or add --force\n"));
   return sim::kNotDeterministic;
 }
 

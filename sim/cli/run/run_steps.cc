@@ -176,7 +176,7 @@ int CompareTwoRuns(const CommonOptions& common, const std::string& subject,
 
 std::optional<sim::SavedFinding> SaveWithProgress(
     const CommonOptions& common, const sim::FinishedRun& run,
-    const std::string& subject, std::optional<std::uint64_t> reruns) {
+    const std::string& subject, const RunOptionsCli& options) {
   const std::string name = sim::FailureName(sim::SignatureToSave(run.judged()));
   StatusLine status(common, StatusLine::kEveryHalfMinute);
   const auto save = [&]() -> absl::StatusOr<sim::SavedFinding> {
@@ -187,12 +187,15 @@ std::optional<sim::SavedFinding> SaveWithProgress(
     const std::string directory = absl::StrCat(results, "/findings/", name);
     sim::FindingLocation place{directory, subject,
                                ReplayCommandLine(common, name, directory)};
+    place.origin = sim::OriginOfRun(
+        run.scenario, {run.scenario.source.generated, options.swarm.beyond_fault_tolerance,
+                       options.swarm.feature, options.settings});
     place.origin.scenarios = sim::ScenariosOf(subject, run.scenario);
     const char* const work = sim::HasGeneratedFaults(run.scenario)
                                  ? "shrinking "
                                  : "finding the causes of ";
     return sim::SaveFinding(run, place,
-                            RerunsWithProgress(&status, work + name, reruns));
+                            RerunsWithProgress(&status, work + name, options.reruns));
   };
   absl::StatusOr<sim::SavedFinding> saved = save();
   status.Clear();
@@ -223,7 +226,7 @@ int PrintAndSaveRun(const CommonOptions& common, const RunOptionsCli& options,
   std::optional<sim::SavedFinding> saved;
   if (conclusion.save && run.verdict.failed() && run.ran_to_end())
     saved =
-        SaveWithProgress(common, run, conclusion.scenario_path, options.reruns);
+        SaveWithProgress(common, run, conclusion.scenario_path, options);
   const reports::RunReport explained =
       saved ? std::move(saved->report)
             : ReportOf(common, options, printed, conclusion.find_causes);

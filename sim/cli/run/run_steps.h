@@ -41,7 +41,7 @@ int CompareTwoRuns(const CommonOptions& common, const std::string& subject,
 // fails, prints a warning and returns nullopt.
 std::optional<sim::SavedFinding> SaveWithProgress(
     const CommonOptions& common, const sim::FinishedRun& run,
-    const std::string& subject, std::optional<std::uint64_t> reruns);
+    const std::string& subject, const RunOptionsCli& options);
 
 // What a command prints and saves besides the verdict of its run.
 struct RunOutputOptions {

@@ -7,6 +7,7 @@
 #include "reports/report/format_numbers.h"
 #include "sim/explain/report/program.h"
 #include "sim/scenario/names.h"
+#include "absl/strings/str_join.h"
 
 namespace wringer::sim {
 namespace {
@@ -96,16 +97,16 @@ std::string WriteCostText(const WriteCost& then, const WriteCost& now) {
                         ". The faults missed its leader, so it did not "
                         "test its failover.");
   }
-  if (ShortDuration(then.median_latency) == ShortDuration(now.median_latency) &&
-      ShortDuration(then.longest_outage) == ShortDuration(now.longest_outage)) {
-    return "It has no measurable cost in this run.";
+  std::vector<std::string> costs;
+  for (const auto& [what, cost] :
+       {std::pair("a write takes ", &WriteCost::median_latency),
+        std::pair("the longest time without writes is ", &WriteCost::longest_outage)}) {
+    if (ShortDuration(then.*cost) == ShortDuration(now.*cost)) continue;
+    costs.push_back(absl::StrCat(what, ShortDuration(then.*cost), " instead of ",
+                                 ShortDuration(now.*cost)));
   }
-  return absl::StrCat("In this run, a write then takes ",
-                      ShortDuration(then.median_latency), " instead of ",
-                      ShortDuration(now.median_latency),
-                      ", and the longest time without writes is ",
-                      ShortDuration(then.longest_outage), " instead of ",
-                      ShortDuration(now.longest_outage), ".");
+  if (costs.empty()) return "It has no measurable cost in this run.";
+  return absl::StrCat("In this run, ", absl::StrJoin(costs, ", and "), ".");
 }
 
 }  // namespace
@@ -135,7 +136,7 @@ void FillCauses(const JudgedRun& run, const Causes& causes,
     absl::StrAppend(&out.method, " The run passes without its planted bug.");
   }
   for (const Prevention& one : causes.preventions) {
-    if (!one.needed_setting.empty())
+    if (!one.needed_setting.empty() && one.runs_repaired == one.runs_tried)
       out.needed_settings.push_back(one.needed_setting);
     std::string detail =
         causes.is_bug
@@ -146,7 +147,7 @@ void FillCauses(const JudgedRun& run, const Causes& causes,
                       "was also tested with ", one.clients, " clients.");
     }
     out.remedies.push_back({one.change.description, std::move(detail),
-                            FormatSetFlags(one.change.settings).substr(1)});
+                            FormatSetFlags(one.change.settings).substr(1), one.runs_tried, one.runs_repaired});
   }
 }
 

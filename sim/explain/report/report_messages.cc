@@ -196,14 +196,13 @@ std::string HeadlineOfPassedRun(const JudgedRun& run) {
                       through);
 }
 
-// "n1, n2", or "5 nodes and 6 clients".
+// "n1, n2", or "n1, n2 and 6 clients".
 std::string NodesText(const std::vector<NodeId>& nodes) {
-  if (nodes.size() <= 4) return NodeNames(nodes);
-  const auto clients = std::size_t(absl::c_count_if(nodes, IsClient));
-  const std::size_t servers = nodes.size() - clients;
-  return absl::StrCat(servers > 0 ? Pluralize(servers, "node") : "",
-                      servers > 0 && clients > 0 ? " and " : "",
-                      clients > 0 ? Pluralize(clients, "client") : "");
+  std::vector<NodeId> servers = nodes;
+  const std::size_t clients = std::erase_if(servers, IsClient);
+  if (clients <= 2) return NodeNames(nodes);
+  return absl::StrCat(NodeNames(servers), servers.empty() ? "" : " and ",
+                      Pluralize(clients, "client"));
 }
 
 // Fills in a phrase of FaultPhrases. `many` is the form for several nodes. If
@@ -304,13 +303,11 @@ ReportEvidence EvidenceOfChecks(const JudgedRun& run) {
     ++held;
     absl::StrAppend(&one.detail, one.detail.empty() ? "" : "; ", check.name);
   }
-  const reports::History& history = run.result.history;
-  const std::string all = CountText(history.call_count());
-  one.text = absl::StrCat("All ", all, " operations were checked.");
+  one.text = "All operations were checked.";
   const CheckResult* order = FindCheck(run.verdict, "linearizable");
   if (order != nullptr && order->left_out > 0) {
     one.text = absl::StrCat(
-        "All ", all, " operations were checked, except for the order of ",
+        "All operations were checked, except for the order of ",
         Plural(order->left_out, "weak read"), ", which is not guaranteed.");
   }
   one.detail = absl::StrCat(Capitalize(one.detail), ".");

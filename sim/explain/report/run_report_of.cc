@@ -27,6 +27,7 @@
 #include "sim/scenario/names.h"
 #include "sim/triage/rerun.h"
 #include "sim/verdict/streams.h"
+#include "sim/verdict/evidence.h"
 
 namespace wringer::sim {
 namespace {
@@ -104,30 +105,20 @@ void FillChecks(const RunToReport& run, RunReport* report) {
     one.name = line.sign == LineSign::kNeutral ? line.label() : line.name;
     one.summary = line.text;
     one.result = line.sign == LineSign::kViolated  ? ReportCheck::kViolated
-                 : line.sign == LineSign::kWarning ? ReportCheck::kUndecided
-                 : line.sign == LineSign::kNeutral ? ReportCheck::kInformational
-                                                   : ReportCheck::kHolds;
+                 : line.sign == LineSign::kHolds ? ReportCheck::kHolds
+                 : line.sign == LineSign::kWarning && !line.verdict_label.empty() ? ReportCheck::kUndecided
+                                                   : ReportCheck::kInformational;
   }
 }
 
 // Summarizes the operations of the load, for a run that has no story to show.
-std::string DescribeOperations(const RunReport& report) {
-  std::uint64_t ok = 0;
-  std::uint64_t failed = 0;
-  std::uint64_t unknown = 0;
-  for (const reports::ReportBucket& bucket : report.buckets) {
-    ok += bucket.reads + bucket.writes;
-    failed += bucket.failed;
-    unknown += bucket.unknown;
-  }
+std::string DescribeOperations(const RunResult& result, const RunReport& report) {
+  const LoadCounts load = CountLoad(result);
   return absl::StrCat(
       Plural(report.clients, "client"), " issued ",
-      Plural(ok + failed + unknown, "operation"), " in ",
+      Plural(load.called(), "operation"), " in ",
       DurationText(report.load_to_ns), ": ",
-      failed + unknown == 0
-          ? "all succeeded."
-          : absl::StrCat(CountText(ok), " succeeded, ", CountText(failed),
-                         " failed, ", CountText(unknown), " got no response."));
+      load.ok() == load.called() ? "all" : CountText(load.ok()), " succeeded.");
 }
 
 // Returns a note if the record of background work reached its limit, else "".
@@ -268,8 +259,8 @@ std::vector<std::string> EnvironmentOf(const RunToReport& run) {
 }
 
 // Sets `what` of a report that has nothing else to say at its top.
-void DescribeLoad(RunReport* report) {
-  report->what = DescribeOperations(*report);
+void DescribeLoad(const RunResult& result, RunReport* report) {
+  report->what = DescribeOperations(result, *report);
   if (!report->outages.empty()) {
     const reports::ReportEvidence wait = *LongestWaitOf(*report);
     absl::StrAppend(&report->what, " ", wait.text,
@@ -389,7 +380,7 @@ RunReport Reporter::Finish(bool repeated) {
   report_.environment = EnvironmentOf(run_);
   // A page with a sequence diagram has the whole proof below its top.
   const bool has_charts = report_.sequence.rows.empty();
-  if (report_.what.empty() || !has_charts) DescribeLoad(&report_);
+  if (report_.what.empty() || !has_charts) DescribeLoad(run_.result, &report_);
   if (report_.why.empty() && !report_.stuck_reason.empty() &&
       report_.verdict != reports::ReportVerdict::kFail)
     report_.why = Capitalize(report_.stuck_reason + ".");

@@ -138,12 +138,15 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
   if (need.empty()) need = kNeeds[fault.necessity];
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
+  // The messages that a link has delayed arrive after its fault has ended.
+  const bool delays = entry.fault.kind == FaultKind::kLink && entry.effect.lingered_for > 0;
   const std::string until =
-      fault.to_ns > fault.from_ns
+      delays ? ", delays until " + reports::TimestampText(fault.to_ns + entry.effect.lingered_for)
+      : fault.to_ns > fault.from_ns && !entry.fired_in_boot
           ? ", until " + reports::TimestampText(fault.to_ns)
           : "";
   const std::string action = absl::StrCat(
-      fault.title, entry.fired_in_boot ? " " + FaultTimeText(entry) : "");
+      fault.title, entry.fired_in_boot ? " during the first start" : "");
   return {.at_ns = fault.from_ns,
           .text = Capitalize(action) + ".",
           .detail = absl::StrCat(
@@ -178,7 +181,7 @@ Nanos FirstUntestedFaultTime(const RunReport& report, Nanos until) {
   }
   absl::c_sort(times);
   return times.size() <= kMaxUntestedFaults
-             ? 0
+             ? -kNever
              : times[times.size() - kMaxUntestedFaults];
 }
 
@@ -205,6 +208,8 @@ void AddFaults(const Ledger& ledger, const RunReport& report, bool first,
             NodeState::kCrashed;
     if (lost_it || (cause && (first || then))) {
       steps.push_back(FaultStep(ledger, report, i));
+    } else if (first && IsUntested(fault) && fault.from_ns < untested_from) {
+      ++story->omitted_suspects;
     } else if (first && of_consequence && then && fault.effective() &&
                !fault.is_heal() && fault.necessity == ReportFault::kNotNeeded &&
                steps.size() < kMaxUntestedFaults) {

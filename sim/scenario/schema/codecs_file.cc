@@ -307,6 +307,54 @@ std::string AxesCodec::Json(const Field&) {
          "{\"type\": \"array\", \"minItems\": 1}}";
 }
 
+namespace {
+
+// Dotted keys may be written with or without quotes.
+void AddDesignSettings(const DocValue& table, const std::string& prefix,
+                       MatrixSpec::Design* design) {
+  for (const DocEntry& entry : table.entries) {
+    const std::string path = prefix + entry.key;
+    if (entry.value.is_table()) {
+      AddDesignSettings(entry.value, path + ".", design);
+    } else {
+      design->settings.emplace_back(path, ValueText(entry.value));
+    }
+  }
+}
+
+}  // namespace
+
+void DesignsCodec::Read(const DocValue& value, const Field& field,
+                        std::vector<MatrixSpec::Design>* out,
+                        DiagnosticLog* log) {
+  const auto is_table = [](const DocEntry& one) { return one.value.is_table(); };
+  if (!value.is_table() || !absl::c_all_of(value.entries, is_table)) {
+    ReportWrongType(value, field, "a table of tables",
+                    "write { raft = { replication.model = \"raft\" } }", log);
+    return;
+  }
+  out->clear();
+  for (const DocEntry& entry : value.entries) {
+    MatrixSpec::Design& design = out->emplace_back();
+    design.name = entry.key;
+    AddDesignSettings(entry.value, "", &design);
+    absl::c_sort(design.settings);
+  }
+}
+std::optional<std::string> DesignsCodec::Write(
+    const std::vector<MatrixSpec::Design>& value) {
+  std::vector<std::string> parts;
+  for (const MatrixSpec::Design& design : value) {
+    parts.push_back(absl::StrCat(KeyText(design.name), " = ",
+                                 *BaselineCodec::Write(design.settings)));
+  }
+  return InlineTableText(parts);
+}
+std::string DesignsCodec::Json(const Field&) {
+  return "{\"type\": \"object\", \"additionalProperties\": "
+         "{\"type\": \"object\"}}";
+}
+
 void BaselineCodec::Read(const DocValue& value, const Field& field,
                          Settings* out, DiagnosticLog* log) {
   if (!value.is_table()) {

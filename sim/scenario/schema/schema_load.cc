@@ -409,6 +409,21 @@ const Table& ExpectTable() {
   return kTable;
 }
 
+const Table& FoundByTable() {
+  using S = FoundBy;
+  static const Table kTable = Section<S>(
+      "How the failure was found, for `wringer verify`.",
+      {Value<FlagCodec, &S::fuzzed>("fuzzed", "true if its faults were generated"),
+       Value<FlagCodec, &S::beyond>("beyond", "true with `--beyond`"),
+       Value<TextCodec, &S::feature>("feature", "the value of `--feature`"),
+       Value<TextListCodec, &S::settings>("settings", "the values of `--set`",
+                                          "[\"variant=old\"]"),
+       Value<TextListCodec, &S::unfired_faults>(
+           "unfired_faults", "faults that did not fire in the failing run",
+           "[\"crash-2\"]")});
+  return kTable;
+}
+
 const Table& RegressionTable() {
   using S = RegressionSpec;
   static const Table kTable = Section<S>(
@@ -425,7 +440,10 @@ const Table& RegressionTable() {
            "scenarios",
            "scenarios that found the bug; if this file is in `kept/` next to "
            "them, their sweeps run it first",
-           "[\"first.toml\"]")});
+           "[\"first.toml\"]"),
+       Value<Count64, &S::runs>("runs", "runs of the sweep that found the bug"),
+       Value<Count64, &S::failed_runs>("failed_runs", "how many of them showed it"),
+       SubTable<&S::found_by>("found_by", FoundByTable)});
   return kTable;
 }
 
@@ -495,6 +513,9 @@ const Table& MatrixTable() {
       {Value<AxesCodec, &S::axes>("axes",
                                   "keys to vary, each with a list of values",
                                   "{ \"wal.sync\" = [\"every\", \"group\"] }"),
+       Value<DesignsCodec, &S::designs>(
+           "designs", "named groups of settings, which are the values of the axis `design`",
+           "{ raft = { \"replication.model\" = \"raft\" } }"),
        Value<Count64, &S::seeds>("seeds", "number of seeds per combination")
            .Between(1, 1'000'000),
        Value<BaselineCodec, &S::baseline>(
@@ -536,6 +557,7 @@ const Table& CapsuleTable() {
                                          "fingerprint of the failure bucket"),
        SubTable<&S::signature>("signature", SignatureTable),
        SubTable<&S::shrunk_from>("shrunk_from", ShrunkFromTable),
+       SubTable<&S::found_by>("found_by", FoundByTable),
        Value<StringListCodec, &S::scenarios>(
            "scenarios", "scenario files that showed the failure",
            "[\"first.toml\"]"),

@@ -7,6 +7,7 @@
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/synced_store.h"
 #include "sim/verdict/safety_rules.h"
+#include "absl/algorithm/container.h"
 
 namespace wringer::sim {
 namespace {
@@ -27,6 +28,8 @@ std::string DescribeWal(const WalOptions& wal) {
   }
   return "WAL never synced";
 }
+
+constexpr char kGroupCommit[] = "wal.sync=group";
 
 struct Choice {
   const char* model;  // the model that the choice applies to; null: all
@@ -51,7 +54,7 @@ const std::vector<Choice>& SaferChoices() {
       {"quorum",
        {"replication.quorum.versions=abd", "workload.levels.read=strong"},
        "Write each read result back to a majority before returning it."},
-      {nullptr, {"wal.sync=group"}, "Sync a write before it is acknowledged."},
+      {nullptr, {kGroupCommit}, "Sync a write before it is acknowledged."},
       {nullptr,
        {"workload.levels.read=strong"},
        "Confirm leadership before serving a read.",
@@ -89,6 +92,15 @@ std::vector<SettingsChange> SaferSettings(const Scenario& scenario,
         NameOf(Kv(scenario).replication.model) == Slice(choice.model)) {
       all.push_back({choice.settings, choice.text});
     }
+  }
+  if (violation != kLostAckId || Kv(scenario).wal.sync == SyncPolicy::kEvery ||
+      Kv(scenario).wal.sync == SyncPolicy::kGroup)
+    return all;
+  // All nodes may lose power at once, so more copies alone do not help.
+  for (SettingsChange& change : all) {
+    if (absl::c_linear_search(change.settings, kGroupCommit)) continue;
+    change.settings.emplace_back(kGroupCommit);
+    change.description += " Also sync each write.";
   }
   return all;
 }

@@ -6,6 +6,7 @@
 #include "engine/settings/units.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
+#include "absl/strings/str_join.h"
 
 namespace wringer::sim {
 namespace {
@@ -23,10 +24,6 @@ std::vector<Nanos> TimesAround(Nanos at, Nanos end) {
     if (at + by < end) moments.push_back(at + by);
   }
   std::sort(moments.begin(), moments.end());
-  // RangeText may report "any later time", so also try the end of the run,
-  // unless the last time is already within a second of it.
-  const Nanos last = end - kMillisecond;
-  if (last - moments.back() > kSecond) moments.push_back(last);
   return moments;
 }
 
@@ -48,8 +45,7 @@ TimeRange ProbeTimeRange(const Scenario& scenario, Nanos at,
   while (first > 0 && failing[first - 1]) --first;
   while (last + 1 < moments.size() && failing[last + 1]) ++last;
   return {.first = moments[first],
-          .last = moments[last],
-          .is_open_ended = last + 1 == moments.size() && last > place};
+          .last = moments[last]};
 }
 
 void ProbeValues(const Scenario& scenario, VariantRunner* runner,
@@ -131,15 +127,10 @@ Tolerance ProbeTolerance(const Scenario& scenario, VariantRunner* runner) {
 }
 
 std::string RangeText(const TimeRange& range, Nanos written) {
-  const bool earlier = range.first < written;
-  if (range.is_open_ended) {
-    return earlier ? absl::StrCat("also fails at any time from ",
-                                  DurationText(range.first))
-                   : "also fails at any later time";
-  }
-  if (!earlier && range.last <= written) return "fails only at this exact time";
-  return absl::StrCat("also fails at any time in ", DurationText(range.first),
-                      "..", DurationText(range.last));
+  std::vector<std::string> times;
+  if (range.first < written) times.push_back(DurationText(range.first));
+  if (range.last > written) times.push_back(DurationText(range.last));
+  return times.empty() ? "" : "also fails at " + absl::StrJoin(times, " and ");
 }
 
 }  // namespace wringer::sim

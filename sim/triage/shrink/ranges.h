@@ -16,7 +16,6 @@ namespace wringer::sim {
 struct TimeRange {
   Nanos first = 0;
   Nanos last = 0;
-  bool is_open_ended = false;  // `last` is the latest time that was tried
 };
 
 struct Tolerance {
@@ -31,11 +30,11 @@ struct Tolerance {
 };
 
 // For each fault and operation, runs about twenty variants of the scenario.
-// They move its time by up to one second, or to the end of the run. If `runner`
+// They move its time by up to one second. If `runner`
 // stops, returns what is known so far.
 Tolerance ProbeTolerance(const Scenario& scenario, VariantRunner* runner);
 
-// Examples: "any time in 112ms..131ms", "any later time", "to the millisecond".
+// "also fails at 112ms and 131ms": only times that were tried. May be empty.
 std::string RangeText(const TimeRange& range, Nanos written);
 
 }  // namespace wringer::sim

@@ -45,6 +45,9 @@ struct ShrinkOptions {
   // The shrinker then changes only the faults, because a smaller load or
   // cluster could miss the expectation for another reason.
   bool faults_only = false;
+  // The settings that this source has written stay, and with a file also the
+  // nodes. Only faults, load and time shrink, and what fuzzing has drawn.
+  ScenarioSource keeps{};
 };
 
 // The effect of one pass, for progress output and the final table.
@@ -131,6 +134,7 @@ class Shrinker {
   void KeepOnlyWitnessOperations();
   void ShrinkLength();
   void ShrinkNodes();
+  std::vector<ChangedSetting> SettingsToReset() const;
   void ShrinkSettings();
   void WeakenFaults();
   void SimplifyOperations();
