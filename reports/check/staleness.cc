@@ -101,10 +101,44 @@ class Writes {
   std::vector<OpIndex> first_return_;
 };
 
+// The last log position of the acknowledged writes of one key, over time.
+class AcknowledgedPositions {
+ public:
+  AcknowledgedPositions(const History& history, OpSpan ops) {
+    if (!history.group_roles().empty()) return;
+    for (const OpIndex i : ops) {
+      const Operation& op = history.op(i);
+      if (op.WriteAcknowledged() && op.log_position.present())
+        by_return_.emplace_back(op.return_seq, PositionOf(op));
+    }
+    absl::c_sort(by_return_);
+    for (std::size_t i = 1; i < by_return_.size(); ++i) {
+      by_return_[i].second =
+          std::max(by_return_[i].second, by_return_[i - 1].second);
+    }
+  }
+
+  bool HasLaterWrite(const Operation& write, std::uint64_t before_seq) const {
+    const auto end = absl::c_partition_point(
+        by_return_, [=](const auto& one) { return one.first < before_seq; });
+    return write.log_position.present() && end != by_return_.begin() &&
+           std::prev(end)->second > PositionOf(write);
+  }
+
+ private:
+  using Position = std::pair<std::uint64_t, std::uint64_t>;
+  static Position PositionOf(const Operation& op) {
+    return {op.log_position.term, op.log_position.entry()};
+  }
+
+  std::vector<std::pair<std::uint64_t, Position>> by_return_;
+};
+
 void MeasureKey(const HistoryIndex& index, KeyId key,
                 std::vector<ReadAge>* ages) {
   const History& history = index.history();
   const Writes writes(history, index.OpsOnKey(key));
+  const AcknowledgedPositions positions(history, index.OpsOnKey(key));
   for (const OpIndex i : index.OpsOnKey(key)) {
     const Operation& op = history.op(i);
     if (!op.ObservesVersion() || !op.tag_known) continue;
@@ -114,6 +148,9 @@ void MeasureKey(const HistoryIndex& index, KeyId key,
     if (writer == kNoOp && !initial) continue;
     ages->push_back(writes.AgeOf(writer, op.call_seq, op.call_ns));
     ages->back().read = i;
+    ages->back().is_stale_in_log_order =
+        writer != kNoOp &&
+        positions.HasLaterWrite(history.op(writer), op.call_seq);
   }
 }
 

@@ -30,6 +30,9 @@ struct ReadAge {
   OpIndex missed_write = kNoOp;  // the first newer write it should have seen
   std::int64_t ns = 0;
   std::uint32_t versions_behind = 0;
+  // The log orders concurrent writes too. By that order, it has missed a write
+  // that was acknowledged before it began. Only for a single log.
+  bool is_stale_in_log_order = false;
 };
 
 // Measures every answered read whose version is known. The result is grouped by

@@ -153,11 +153,37 @@ bool WasTested(const ComparedCell& cell, const Constraint& need) {
   });
 }
 
+std::vector<const ComparedRun*> ComparedCell::AllRuns() const {
+  std::vector<const ComparedRun*> all;
+  for (const ComparedRun& run : runs) all.push_back(&run);
+  for (const ComparedRun& run : fuzzed_runs) all.push_back(&run);
+  return all;
+}
+
+std::vector<const ComparedRun*> RunsThatJudge(const ComparedCell& cell,
+                                              const Constraint& need) {
+  std::vector<const ComparedRun*> runs = cell.AllRuns();
+  if (!need.is_guarantee && need.measure != Measure::kLostAcks)
+    runs.resize(cell.runs.size());
+  return runs;
+}
+
 bool MeetsConstraint(const ComparedCell& cell, const Constraint& need) {
   return WasTested(cell, need) &&
-         absl::c_all_of(cell.runs, [&need](const ComparedRun& run) {
-           return MeetsConstraint(run, need);
-         });
+         absl::c_all_of(RunsThatJudge(cell, need),
+                        [&need](const ComparedRun* run) {
+                          return MeetsConstraint(*run, need);
+                        });
+}
+
+std::vector<std::size_t> MissingGuarantees(const Comparison& comparison,
+                                           const ComparedCell& cell) {
+  std::vector<std::size_t> missing = comparison.written_guarantees;
+  std::erase_if(missing, [&](std::size_t i) {
+    return (cell.guarantees[i] || !comparison.knows_guarantees) &&
+           CountRunsInState(cell, i, GuaranteeState::kViolated) == 0;
+  });
+  return missing;
 }
 
 bool MeetsExpectations(const ComparedCell& cell) {
@@ -172,6 +198,10 @@ bool MeetsExpectations(const ComparedCell& cell) {
 
 bool IsEligible(const Comparison& comparison, const ComparedCell& cell) {
   return MeetsExpectations(cell) &&
+         MissingGuarantees(comparison, cell).empty() &&
+         absl::c_all_of(
+             cell.fuzzed_runs,
+             [](const ComparedRun& run) { return run.defect.empty(); }) &&
          absl::c_all_of(cell.runs,
                         [](const ComparedRun& run) {
                           return run.defect.empty() && run.dead.empty();
@@ -184,8 +214,8 @@ bool IsEligible(const Comparison& comparison, const ComparedCell& cell) {
 std::size_t CountRunsInState(const ComparedCell& cell, std::size_t guarantee,
                              GuaranteeState state) {
   return static_cast<std::size_t>(
-      absl::c_count_if(cell.runs, [&](const ComparedRun& run) {
-        return run.guarantees[guarantee] == state;
+      absl::c_count_if(cell.AllRuns(), [&](const ComparedRun* run) {
+        return run->guarantees[guarantee] == state;
       }));
 }
 

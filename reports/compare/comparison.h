@@ -78,6 +78,12 @@ struct ComparedRun {
   bool operator==(const ComparedRun&) const = default;
 };
 
+// A run of a design that shows a violation, as a scenario file.
+struct SavedViolation {
+  std::string title;    // "durability", or the defect
+  std::string command;  // replays it
+};
+
 struct ComparedCell {
   std::string name;                 // "lsm, raft"
   std::vector<std::string> values;  // value on each axis, as TOML
@@ -96,6 +102,16 @@ struct ComparedCell {
   std::int64_t position = 0;
   std::string curve{};
   std::vector<ComparedRun> runs;  // by seed
+  // The same seeds with generated faults too; may be empty. They only show
+  // whether the design is safe, and are not part of any figure.
+  std::vector<ComparedRun> fuzzed_runs{};
+  // By Guarantees(): the design keeps it under crashes, power losses, and
+  // faults of the network and the clocks.
+  std::array<bool, kGuaranteeCount> guarantees{};
+  std::vector<SavedViolation> saved_violations{};
+
+  // `runs`, and then `fuzzed_runs`.
+  std::vector<const ComparedRun*> AllRuns() const;
 };
 
 // A condition that a design must meet in every run: "lost_acks==0",
@@ -132,6 +148,10 @@ struct Comparison {
   std::vector<std::string> left_out;
   std::size_t baseline = 0;
   std::vector<Constraint> needs;
+  // Those of Guarantees() that the scenario writes in [expect].
+  std::vector<std::size_t> written_guarantees;
+  // False for a black box, whose guarantees only runs can show.
+  bool knows_guarantees = false;
   // The measures to choose by, the most important first. Empty: no design is
   // recommended.
   std::vector<Measure> best;
@@ -146,16 +166,22 @@ std::string ParseConstraint(Slice text, Constraint* need);
 bool MeetsConstraint(const ComparedRun& run, const Constraint& need);
 // True if some run of the cell tested the condition.
 bool WasTested(const ComparedCell& cell, const Constraint& need);
+// Conditions on safety also apply to the fuzzed runs.
+std::vector<const ComparedRun*> RunsThatJudge(const ComparedCell& cell,
+                                              const Constraint& need);
 // True if a run tested the condition and no run broke it.
 bool MeetsConstraint(const ComparedCell& cell, const Constraint& need);
 // True if no run violated the scenario's [expect], and at least one run has
 // measured all of its entries.
 bool MeetsExpectations(const ComparedCell& cell);
+// The written guarantees that the design lacks, or has violated in any run.
+std::vector<std::size_t> MissingGuarantees(const Comparison& comparison,
+                                           const ComparedCell& cell);
 // True if the cell meets all needs and [expect], and no run had a defect or
 // ended with a cluster that did not recover.
 bool IsEligible(const Comparison& comparison, const ComparedCell& cell);
 
-// The number of runs of `cell` in which `guarantee` has this `state`.
+// The number of all runs of `cell` in which `guarantee` has this `state`.
 std::size_t CountRunsInState(const ComparedCell& cell, std::size_t guarantee,
                              GuaranteeState state);
 

@@ -104,7 +104,7 @@ class JsonDocument {
       json_.Field("short", std::ranges::count(few, row.title,
                                               &ComparisonRow::title) > 0);
       json_.List("texts", row.entries,
-                 [](const ComparisonEntry& entry) { return TextOf(entry); });
+                 [](const ComparisonEntry& entry) { return entry.text; });
       json_.Key("failed").Array();
       for (const ComparisonEntry& entry : row.entries) {
         json_.Bool(entry.sign == ComparisonEntry::Sign::kFailed);
@@ -191,6 +191,20 @@ class JsonDocument {
       }
       json_.Field(Guarantees()[i].id, signs);
     }
+    json_.End().Key("safety").Object();
+    for (std::size_t i = 0; i < kGuaranteeCount; ++i) {
+      json_.Key(Guarantees()[i].id).Object();
+      json_.Field("guaranteed", cell.guarantees[i]);
+      json_.Field("violated", std::uint64_t{CountRunsInState(
+                                  cell, i, GuaranteeState::kViolated)});
+      json_.Field("runs", std::uint64_t{cell.AllRuns().size()}).End();
+    }
+    json_.End().Key("saved_violations").Array();
+    for (const SavedViolation& saved : cell.saved_violations)
+      json_.Object()
+          .Field("title", saved.title)
+          .Field("command", saved.command)
+          .End();
     json_.End().Key("digests").Array();
     for (const ComparedRun& run : cell.runs) json_.Hex(run.digest);
     json_.End().List("faults", cell.runs, &ComparedRun::faults_effective);
@@ -293,7 +307,7 @@ std::string ComparisonMarkdown(const Comparison& comparison, bool verbose) {
   for (const ComparisonRow& one : verbose ? table : ShortTable(table)) {
     row = {one.title};
     for (const ComparisonEntry& entry : one.entries) {
-      row.push_back(TextOf(entry));
+      row.push_back(entry.text);
     }
     MarkdownRow(row, &out);
   }

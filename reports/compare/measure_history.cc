@@ -30,15 +30,17 @@ class ClientLatency {
     if (op.outcome == Outcome::kOk) ok_[op.client].push_back(to - op.call_ns);
   }
 
-  // Returns kNoValue if no call succeeded. Failed calls can only raise the
-  // result: timeouts count as slow, but quick refusals do not count as fast.
+  // Returns kNoValue if no call succeeded. The median is that of the successful
+  // calls. In the tail, a timeout counts as slow, but a quick refusal does not
+  // count as fast.
   std::int64_t Quantile(std::uint32_t per_million) const {
     if (ok_.empty()) return kNoValue;
-    return std::max(QuantileOf(ok_, per_million),
-                    QuantileOf(all_, per_million));
+    const std::int64_t of_successes = QuantileOf(ok_, per_million);
+    return 2 * per_million <= kOneMillion
+               ? of_successes
+               : std::max(of_successes, QuantileOf(all_, per_million));
   }
-
-  // Like Quantile, but all calls have the same weight, as Little's law needs.
+  // Includes timeouts. All calls have the same weight, as Little's law needs.
   std::int64_t Mean() const {
     return ok_.empty() ? kNoValue : std::max(MeanOf(ok_), MeanOf(all_));
   }
@@ -118,7 +120,7 @@ void FillStaleness(const History& history, std::int64_t from_ns,
         age.scan != nullptr ? age.scan->call_ns : history.op(age.read).call_ns;
     if (call < from_ns || call >= to_ns) continue;
     ++reads;
-    stale += age.versions_behind > 0;
+    stale += age.versions_behind > 0 || age.is_stale_in_log_order;
     oldest = std::max(oldest, age.ns);
   }
   // Round up, so that one stale read among millions is not 0.

@@ -39,7 +39,7 @@ std::string PlainTable(const Comparison& c) {
   for (const ComparisonRow& row : ShortTable(FullTable(c))) {
     absl::StrAppend(&out, "<tr>", InTag("th", row.title));
     for (const ComparisonEntry& entry : row.entries) {
-      absl::StrAppend(&out, InTag("td", TextOf(entry)));
+      absl::StrAppend(&out, InTag("td", entry.text));
     }
     absl::StrAppend(&out, "</tr>\n");
   }

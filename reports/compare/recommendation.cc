@@ -1,6 +1,7 @@
 #include "reports/compare/recommendation.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -51,11 +52,16 @@ std::string UnmetConstraintText(const Constraint& need) {
 std::string IneligibilityReason(const Comparison& comparison,
                                 const ComparedCell& cell) {
   std::vector<std::string> reasons;
+  for (const std::size_t missing : MissingGuarantees(comparison, cell))
+    reasons.push_back(
+        absl::StrCat("does not guarantee ", Guarantees()[missing].title));
   const auto defects = absl::c_count_if(
-      cell.runs, [](const ComparedRun& run) { return !run.defect.empty(); });
+      cell.AllRuns(),
+      [](const ComparedRun* run) { return !run->defect.empty(); });
   if (defects > 0) {
-    reasons.push_back(absl::StrCat("defects in ", defects, " of ",
-                                   PluralizedCount(cell.runs.size(), "run")));
+    reasons.push_back(
+        absl::StrCat("defects in ", defects, " of ",
+                     PluralizedCount(cell.AllRuns().size(), "run")));
   }
   for (const auto& [text, what] :
        {std::pair(&ComparedRun::dead, "did not recover"),
@@ -74,14 +80,14 @@ std::string IneligibilityReason(const Comparison& comparison,
       reasons.push_back(absl::StrCat(need.text, " was not tested in any run"));
       continue;
     }
-    const auto missed =
-        absl::c_count_if(cell.runs, [&need](const ComparedRun& run) {
-          return !MeetsConstraint(run, need);
-        });
+    const std::vector<const ComparedRun*> runs = RunsThatJudge(cell, need);
+    const auto missed = absl::c_count_if(runs, [&need](const ComparedRun* run) {
+      return !MeetsConstraint(*run, need);
+    });
     if (missed == 0) continue;
     reasons.push_back(absl::StrCat(UnmetConstraintText(need), " in ", missed,
                                    " of ",
-                                   PluralizedCount(cell.runs.size(), "run")));
+                                   PluralizedCount(runs.size(), "run")));
   }
   return absl::StrJoin(reasons, ", ");
 }
@@ -129,9 +135,29 @@ bool BlocksReads(const ComparedCell& cell) {
   return std::ranges::any_of(cell.runs, &ComparedRun::reads_blocked);
 }
 
-std::string RecommendationAt(const Comparison& comparison, Slice load) {
+// True if no design has read from its disk, and their speed is the same.
+bool EnginesWereIdle(const Comparison& comparison) {
+  const auto figure = [](const ComparedCell& cell, Measure measure) {
+    return SummarizeMeasure(cell, measure).ranking_value;
+  };
+  return absl::c_all_of(comparison.cells, [&](const ComparedCell& cell) {
+    const auto is_same = [&](Measure measure) {
+      return IsWithinNoise(GetMeasureInfo(measure), figure(cell, measure),
+                           figure(comparison.cells[0], measure));
+    };
+    return figure(cell, Measure::kDeviceRead) == 0 &&
+           is_same(Measure::kThroughput) && is_same(Measure::kWriteP50);
+  });
+}
+
+struct Advice {
+  bool recommends = false;
+  std::string text;  // if it recommends, what follows "Recommended: "
+};
+
+Advice AdviceAt(const Comparison& comparison, Slice load) {
   const DesignChoice choice = ChooseDesign(comparison, load);
-  if (choice.cells.empty()) return "No design meets the requirements.";
+  if (choice.cells.empty()) return {false, "No design meets the requirements."};
   std::vector<std::string> names;
   bool measured = false;
   for (const std::size_t i : choice.cells) {
@@ -141,23 +167,27 @@ std::string RecommendationAt(const Comparison& comparison, Slice load) {
       measured |= SummarizeMeasure(cell, measure).run_count > 0;
     }
   }
-  if (!measured) return "No run measured the metrics of --best.";
+  if (!measured) return {false, "No run measured the metrics of --best."};
   if (names.size() == 1) {
-    return absl::StrCat(
-        "Recommended: ", names[0],
-        choice.decided_by
-            ? absl::StrCat(", by ", GetMeasureInfo(*choice.decided_by).id, ".")
-            : ". No other design meets the requirements.");
+    return {true,
+            absl::StrCat(
+                names[0],
+                choice.decided_by
+                    ? absl::StrCat(", by ",
+                                   GetMeasureInfo(*choice.decided_by).id, ".")
+                    : ". No other design meets the requirements.")};
   }
   if (!IntervalOfMedian(comparison.cells[0].runs.size())) {
-    return "Too few seeds to recommend a design: use --seeds 6 or more.";
+    return {false,
+            "Too few seeds to recommend a design: use --seeds 6 or more."};
   }
   std::vector<std::string> ids;
   for (const Measure measure : comparison.best)
     ids.push_back(GetMeasureInfo(measure).id);
-  return absl::StrCat("No clear difference in ", absl::StrJoin(ids, " or "),
-                      " between ", JoinNames(names),
-                      ": they are within chance or the simulator's accuracy.");
+  return {false, absl::StrCat(
+                     "No clear difference in ", absl::StrJoin(ids, " or "),
+                     " between ", JoinNames(names),
+                     ": they are within chance or the simulator's accuracy.")};
 }
 
 // The faults that were planned, and what became of them.
@@ -195,7 +225,7 @@ std::vector<std::string> UncheckedGuarantees(const Comparison& comparison) {
     const bool unchecked =
         absl::c_all_of(comparison.cells, [i](const ComparedCell& cell) {
           return CountRunsInState(cell, i, GuaranteeState::kUntested) ==
-                 cell.runs.size();
+                 cell.AllRuns().size();
         });
     if (unchecked) titles.push_back(Guarantees()[i].title);
   }
@@ -216,17 +246,19 @@ std::string Recommendation(const Comparison& comparison) {
   if (comparison.best.empty() || comparison.cells.size() == 1) return "";
   if (one_design) return "No design to recommend: only the load varies.";
   NamesByText loads;
+  std::set<std::string> recommendations;
   for (const ComparedCell& cell : comparison.cells) {
-    loads.Add(RecommendationAt(comparison, cell.load), cell.load);
+    const Advice advice = AdviceAt(comparison, cell.load);
+    loads.Add(advice.text, cell.load);
+    if (advice.recommends) recommendations.insert(advice.text);
   }
-  if (loads.groups().size() == 1) return loads.groups()[0].first;
   std::vector<std::string> parts;
   for (const auto& [text, names] : loads.groups()) {
-    Slice rest = text;
-    parts.push_back(
-        absl::ConsumePrefix(&rest, "Recommended: ")
-            ? absl::StrCat("Recommended with ", JoinNames(names), ": ", rest)
-            : absl::StrCat("With ", JoinNames(names), ": ", rest));
+    const bool recommends = recommendations.contains(text);
+    if (loads.groups().size() == 1)
+      return recommends ? "Recommended: " + text : text;
+    parts.push_back(absl::StrCat(recommends ? "Recommended with " : "With ",
+                                 JoinNames(names), ": ", text));
   }
   return absl::StrJoin(parts, " ");
 }
@@ -287,10 +319,17 @@ std::vector<std::string> Warnings(const Comparison& comparison) {
               "workload.pace.",
               &notes);
   for (std::size_t axis = 0; axis < comparison.axes.size(); ++axis) {
-    if (!AxisHadNoEffect(comparison, axis)) continue;
-    notes.push_back(absl::StrCat(comparison.axes[axis],
-                                 " had no effect in these runs: it is unused, "
-                                 "or other settings override it."));
+    const std::string& key = comparison.axes[axis];
+    if (AxisHadNoEffect(comparison, axis)) {
+      notes.push_back(key +
+                      " had no effect in these runs: it is unused, or other "
+                      "settings override it.");
+    } else if (key.starts_with("storage.") && EnginesWereIdle(comparison)) {
+      notes.push_back(key +
+                      " made no difference in speed: the data fits in the "
+                      "caches, so no engine read from its disk. "
+                      "scenarios/questions/btree-or-lsm.toml has more data.");
+    }
   }
   return notes;
 }

@@ -18,31 +18,41 @@ using Sign = ComparisonEntry::Sign;
 constexpr std::int64_t kFullDifferenceWeight = 1'000;
 constexpr std::int64_t kFixedWeight = 3 * kFullDifferenceWeight;
 
-ComparisonEntry RunCountEntry(Sign sign, std::size_t runs,
-                              const ComparedCell& cell) {
-  const bool obvious = cell.runs.size() == 1 ||
-                       (sign == Sign::kHeld && runs == cell.runs.size());
-  return {sign, obvious ? "" : absl::StrCat(runs, " of ", cell.runs.size())};
+// "violated in 2 of 6".
+ComparisonEntry RunCountEntry(Sign sign, Slice word, std::size_t count,
+                              std::size_t runs) {
+  return {sign, absl::StrCat(word, " in ", count, " of ", runs)};
+}
+
+template <typename Fails>
+ComparisonEntry CheckEntry(const std::vector<const ComparedRun*>& runs,
+                           Fails fails) {
+  const auto failed = std::size_t(absl::c_count_if(
+      runs, [&fails](const ComparedRun* run) { return fails(*run); }));
+  if (failed == 0) return {Sign::kHeld, "met"};
+  return RunCountEntry(Sign::kFailed, "missed", failed, runs.size());
 }
 
 template <typename Fails>
 ComparisonEntry CheckEntry(const ComparedCell& cell, Fails fails) {
-  const auto failed = std::size_t(absl::c_count_if(cell.runs, fails));
-  if (failed == 0) return {Sign::kHeld};
-  return RunCountEntry(Sign::kFailed, failed, cell);
+  std::vector<const ComparedRun*> runs = cell.AllRuns();
+  runs.resize(cell.runs.size());
+  return CheckEntry(runs, fails);
 }
 
 ComparisonEntry GuaranteeEntry(const ComparedCell& cell,
                                std::size_t guarantee) {
-  for (const auto& [state, sign] :
-       {std::pair(GuaranteeState::kViolated, Sign::kFailed),
-        std::pair(GuaranteeState::kUndecided, Sign::kUndecided),
-        std::pair(GuaranteeState::kHolds, Sign::kHeld)}) {
-    if (const std::size_t runs = CountRunsInState(cell, guarantee, state)) {
-      return RunCountEntry(sign, runs, cell);
-    }
-  }
-  return {.text = "not checked"};
+  const auto count = [&](GuaranteeState state) {
+    return CountRunsInState(cell, guarantee, state);
+  };
+  const std::size_t runs = cell.AllRuns().size();
+  if (const std::size_t violated = count(GuaranteeState::kViolated))
+    return RunCountEntry(Sign::kFailed, "violated", violated, runs);
+  if (count(GuaranteeState::kUntested) == runs) return {.text = "not checked"};
+  if (cell.guarantees[guarantee]) return {Sign::kHeld, "guaranteed"};
+  if (const std::size_t undecided = count(GuaranteeState::kUndecided))
+    return RunCountEntry(Sign::kUndecided, "undecided", undecided, runs);
+  return {Sign::kHeld, "not seen"};
 }
 
 ComparisonEntry ExpectationsEntry(const ComparedCell& cell) {
@@ -52,7 +62,8 @@ ComparisonEntry ExpectationsEntry(const ComparedCell& cell) {
   const auto unmeasured = std::size_t(
       std::ranges::count_if(cell.runs, &ComparedRun::expectation_unmeasured));
   if (missed.sign == Sign::kFailed || unmeasured == 0) return missed;
-  return RunCountEntry(Sign::kUndecided, unmeasured, cell);
+  return RunCountEntry(Sign::kUndecided, "undecided", unmeasured,
+                       cell.runs.size());
 }
 
 ComparisonEntry BottleneckEntry(const ComparedCell& cell) {
@@ -114,16 +125,14 @@ class ComparisonTableBuilder {
   }
 
   void AddGuarantees() {
-    const bool counts_losses = !rows_.empty() && rows_[0].rank == 0u &&
-                               rows_[0].measure == Measure::kLostAcks;
     for (std::size_t i = 0; i < kGuaranteeCount; ++i) {
       ComparisonRow& row = Add(
           Guarantees()[i].title,
           [i](const ComparedCell& cell) { return GuaranteeEntry(cell, i); });
       row.guarantee = i;
-      const bool repeats = counts_losses && i == FindGuarantee("lost-acks");
       const bool failed = HasSign(row, Sign::kFailed);
-      if ((failed && !repeats) || HasSign(row, Sign::kUndecided) ||
+      if (failed || absl::c_linear_search(comparison_.written_guarantees, i) ||
+          HasSign(row, Sign::kUndecided) ||
           HasUserConstraint([i](const Constraint& need) {
             return need.is_guarantee && need.guarantee == i;
           })) {
@@ -142,8 +151,9 @@ class ComparisonTableBuilder {
       }
     };
     keep_unless_held(Add("free of defects", [](const ComparedCell& cell) {
-      return CheckEntry(
-          cell, [](const ComparedRun& run) { return !run.defect.empty(); });
+      return CheckEntry(cell.AllRuns(), [](const ComparedRun& run) {
+        return !run.defect.empty();
+      });
     }));
     keep_unless_held(Add("recovery", [](const ComparedCell& cell) {
       return CheckEntry(
@@ -154,9 +164,10 @@ class ComparisonTableBuilder {
       if (need.is_default || need.is_guarantee) continue;
       Add(need.text, [&need](const ComparedCell& cell) -> ComparisonEntry {
         if (!WasTested(cell, need)) return {.text = "not measured"};
-        return CheckEntry(cell, [&need](const ComparedRun& run) {
-          return !MeetsConstraint(run, need);
-        });
+        return CheckEntry(RunsThatJudge(cell, need),
+                          [&need](const ComparedRun& run) {
+                            return !MeetsConstraint(run, need);
+                          });
       }).rank = 0;
     }
   }
@@ -240,14 +251,6 @@ class ComparisonTableBuilder {
 };
 
 }  // namespace
-
-std::string TextOf(const ComparisonEntry& entry, const Style& style) {
-  const Slice signs[] = {"", style.UnicodeOrAscii("\u2713", "yes"),
-                         style.UnicodeOrAscii("\u2717", "x"), "?"};
-  const Slice sign = signs[std::size_t(entry.sign)];
-  return absl::StrCat(sign, sign.empty() || entry.text.empty() ? "" : " ",
-                      entry.text);
-}
 
 std::vector<ComparisonRow> FullTable(const Comparison& comparison) {
   return ComparisonTableBuilder(comparison).Make();

@@ -10,17 +10,14 @@
 #include <vector>
 
 #include "reports/compare/comparison.h"
-#include "reports/render/style.h"
 
 namespace wringer::reports {
 
 struct ComparisonEntry {
   enum class Sign : std::uint8_t { kNone, kHeld, kFailed, kUndecided };
   Sign sign = Sign::kNone;
-  std::string text{};  // "1.3 ms"; after a sign, the number of runs: "2 of 6"
+  std::string text{};  // "1.3 ms", "guaranteed", "violated in 2 of 6"
 };
-std::string TextOf(const ComparisonEntry& entry, const Style& style = {});
-
 struct ComparisonRow {
   std::string title;
   std::vector<ComparisonEntry> entries{};  // by cell

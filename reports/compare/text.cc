@@ -145,8 +145,8 @@ class TextPage {
       for (const TextGrid::Line& line : *lines) {
         widths.resize(line.size());
         for (std::size_t i = 0; i < line.size(); ++i) {
-          widths[i] = std::max(widths[i], Utf8Columns(TextOf(line[i], style_)) +
-                                              (i == 0 ? 0 : kColumnGap));
+          widths[i] = std::max(
+              widths[i], Utf8Columns(line[i].text) + (i == 0 ? 0 : kColumnGap));
         }
       }
     }
@@ -171,9 +171,8 @@ class TextPage {
         std::string line = PadRight(entries[0].text, widths[0]);
         for (std::size_t i = from; i < to; ++i) {
           const bool bad = entries[i].sign == ComparisonEntry::Sign::kFailed;
-          line +=
-              style_.Colorize(bad ? Color::kBad : color,
-                              PadLeft(TextOf(entries[i], style_), widths[i]));
+          line += style_.Colorize(bad ? Color::kBad : color,
+                                  PadLeft(entries[i].text, widths[i]));
         }
         while (line.ends_with(' ')) line.pop_back();
         Line(line);
@@ -207,6 +206,7 @@ class TextPage {
     add(comparison_.left_out, 1, "Cannot run ");
     for (const std::string& warning : Warnings(comparison_)) Paragraph(warning);
     AddWorstRuns(verbose);
+    AddSavedViolations(verbose);
     Paragraph(
         verbose ? comparison_.conditions
                 : absl::StrCat(comparison_.conditions, " -v shows all ",
@@ -229,6 +229,19 @@ class TextPage {
       }
       Line(absl::StrCat("  ", cell.command, " --seed ", run.seed));
       if (!verbose) return;
+    }
+  }
+
+  // The short output has the first violation of each design, as far as they
+  // fit.
+  void AddSavedViolations(bool verbose) {
+    std::size_t shown = 0;
+    for (const ComparedCell& cell : comparison_.cells) {
+      for (const SavedViolation& saved : cell.saved_violations) {
+        if (!verbose && ++shown > kMaxRisks) return;
+        Line(absl::StrCat(cell.name, ", ", saved.title, ": ", saved.command));
+        if (!verbose) break;
+      }
     }
   }
 

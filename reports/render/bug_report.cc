@@ -62,17 +62,26 @@ std::string StepsSection(const RunReport& report) {
     std::erase_if(steps,
                   [=](const auto& step) { return step.source == source; });
   }
-  const std::size_t first = steps.size() - std::min(steps.size(), kMaxBugSteps);
+  // Without a fault, the steps would not reproduce the failure.
+  const std::size_t before = steps.size();
+  for (std::size_t i = 0; i < steps.size() && steps.size() > kMaxBugSteps;) {
+    if (steps[i].fault != kNoIndex || i + 1 == steps.size()) {
+      ++i;
+    } else {
+      steps.erase(steps.begin() + std::ptrdiff_t(i));
+    }
+  }
+  const std::size_t omitted = before - steps.size();
   std::string out = absl::StrCat(
       "## Steps to reproduce\n\n1. Start the nodes and the workload. Times are "
       "relative to this point.",
-      first == 0 ? ""
-                 : absl::StrCat(" report.html has ",
-                                PluralizedCount(first, "earlier step"), "."),
+      omitted == 0 ? ""
+                   : absl::StrCat(" report.html has ",
+                                  PluralizedCount(omitted, "more step"), "."),
       "\n");
-  for (std::size_t i = first; i < steps.size(); ++i) {
-    absl::StrAppend(&out, i - first + 2, ". At ", TimestampText(steps[i].at_ns),
-                    ": ", EscapeMarkdown(steps[i].text),
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    absl::StrAppend(&out, i + 2, ". At ", TimestampText(steps[i].at_ns), ": ",
+                    EscapeMarkdown(steps[i].text),
                     steps[i].detail.empty() ? "" : " ",
                     EscapeMarkdown(steps[i].detail), "\n");
   }
@@ -80,13 +89,15 @@ std::string StepsSection(const RunReport& report) {
   const ReportCauses& causes = report.causes;
   std::string list =
       absl::StrCat(ListItem("Origin", shrunk ? ShrunkText(*shrunk) : ""),
+                   ListItem("Not shown", OmittedFaultsText(report.stories[0])),
                    ListItem("Needs", NeededCausesText(causes)),
                    ListItem("Experiments", causes.method));
   for (std::size_t i = 0; i < causes.remedies.size() && i < kMaxBugRemedies;
        ++i) {
-    list +=
-        ListItem("Prevented by", absl::StrCat(causes.remedies[i].settings, ". ",
-                                              causes.remedies[i].detail));
+    list += ListItem("Prevented by",
+                     absl::StrCat(causes.remedies[i].settings, ", ",
+                                  RepairedRunsText(causes.remedies[i]), ". ",
+                                  causes.remedies[i].detail));
   }
   return absl::StrCat(out, "\n", list, list.empty() ? "" : "\n");
 }

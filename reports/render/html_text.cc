@@ -208,6 +208,8 @@ std::string StoryElement(const ReportStory& story, bool open) {
   }
   absl::StrAppend(&out, "</ol>\n");
   if (!story.rule.empty()) out += Element("p", "note", story.rule);
+  if (story.omitted_suspects > 0)
+    out += Element("p", "note", "Not shown: " + OmittedFaultsText(story) + ".");
   if (!story.other_faults.empty()) {
     absl::StrAppend(&out,
                     "<p class=\"note\"><b>Other faults at that time:</b> ",
@@ -244,13 +246,14 @@ std::string RemediesHtml(const ReportCauses& causes) {
   if (causes.remedies.empty()) return "";
   std::string out =
       "<section class=\"remedies\"><h2>Possible fixes</h2>\n"
-      "<p class=\"note\">The run was repeated with other settings. Each of "
-      "these changes "
-      "prevented the violation:</p>\n<ul>\n";
+      "<ul>\n";
   for (const ReportRemedy& one : causes.remedies) {
-    absl::StrAppend(&out, "<li>", HtmlProse(one.text),
-                    Element("span", "d", one.detail),
-                    Element("code", "", one.settings), "</li>\n");
+    absl::StrAppend(
+        &out, "<li>", HtmlProse(one.text),
+        Element("span", "d",
+                absl::StrCat("It prevented the violation ",
+                             RepairedRunsText(one), ". ", one.detail)),
+        Element("code", "", one.settings), "</li>\n");
   }
   return absl::StrCat(out, "</ul></section>\n");
 }

@@ -126,7 +126,8 @@ void AddCampaignOptions(CLI::App* app, sim::SweepOptions* sweep) {
   AddPartOptions(app, &sweep->parts);
   app->add_flag("--fail-fast", sweep->fail_fast,
                 "Stop at the first failure that is not known")
-      ->excludes("--parts")->excludes("--part");
+      ->excludes("--parts")
+      ->excludes("--part");
   AddReruns(app, &sweep->reruns);
   app->add_option("--junit", sweep->junit, "Write JUnit XML to this file");
   app->add_option("--html", sweep->html, "Write an HTML report to this file");

@@ -223,19 +223,24 @@ void AddKeep(CommandLine* line, const CliExtensions& extras) {
 void AddVerify(CommandLine* line, const CliExtensions& extras) {
   const auto options = std::make_shared<VerifyOptions>();
   CLI::App* app = line->Add(
-      "verify", "Test whether a failure is fixed, with its faults and fresh seeds",
+      "verify",
+      "Test whether a failure is fixed, with its faults and fresh seeds",
       AcceptFailureReference<VerifyOptions>(extras, VerifyFix), options);
   sim::SweepOptions* const sweep = &options->sweep;
   app->add_option("failure", options->scenario,
-                  "A failure's name or directory, or a file in `kept`")->required();
+                  "A failure's name or directory, or a file in `kept`")
+      ->required();
   AddSettings(app, &sweep->settings);
-  AddSeeds(app, "Fresh seeds: A..B, or N for the first N (default: enough for the failure's rate)",
+  AddSeeds(app,
+           "Fresh seeds: A..B, or N for the first N (default: enough for the "
+           "failure's rate)",
            [sweep](std::uint64_t first, std::uint64_t count) {
              sweep->first_seed = first;
              sweep->last_seed = first + count - 1;
            });
   AddDuration(app, "--for", &sweep->time_budget_ns, "Wall-clock time budget");
-  AddCountOption(app, "-j,--jobs", &sweep->workers, "Number of workers (default: one per core)");
+  AddCountOption(app, "-j,--jobs", &sweep->workers,
+                 "Number of workers (default: one per core)");
   AddReruns(app, &sweep->reruns);
   line->AddCommon(app);
 }

@@ -240,6 +240,13 @@ void AddCompare(CommandLine* line) {
   AddRepeatedOption(app, "--best", &options->ranking_metrics,
                     "Recommend the design that is best in this metric, such as "
                     "throughput; further metrics break ties");
+  app->add_flag_callback(
+      "--fuzz", [options] { options->fuzz = true; },
+      "Also test each design under the same generated faults (default: if "
+      "[expect] has a guarantee)");
+  app->add_flag_callback(
+      "--no-fuzz", [options] { options->fuzz = false; },
+      "Use only the written faults");
   app->add_option("--a-year", options->yearly_failure_rates,
                   "Estimate yearly downtime and data loss from failure rates: "
                   "failures=4,repair=1h,disks=1.57%,rebuild=6h");

@@ -15,13 +15,13 @@
 #include "reports/report/check_labels.h"
 #include "reports/report/format_numbers.h"
 #include "sim/explain/leak_messages.h"
+#include "sim/harness/liveness/outage_facts.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
 #include "sim/verdict/liveness_rules.h"
 #include "sim/verdict/losses.h"
 #include "sim/verdict/streams.h"
-#include "sim/harness/liveness/outage_facts.h"
 
 namespace wringer::sim {
 namespace {
@@ -34,7 +34,8 @@ using reports::VerdictLine;
 
 constexpr std::size_t kKeysShown = 8;
 // By RequestKind.
-constexpr const char* kRequestPlurals[] = {"writes", "deletes", "compare-and-sets", "reads", "scans", "transactions"};
+constexpr const char* kRequestPlurals[] = {
+    "writes", "deletes", "compare-and-sets", "reads", "scans", "transactions"};
 constexpr char kShortEndingText[] =
     "not checked: the run has a short ending (run.ending)";
 
@@ -141,7 +142,7 @@ std::string FairWorldText(const JudgedRun& run, const FairRerun& fair) {
 // "only 62.1 % of 580 write calls succeeded from 7 s to 18 s, versus 100 %
 // without faults".
 std::string DegradationText(const JudgedRun& run, const TestedOutage& tested,
- std::optional<Waiver> waiver) {
+                            std::optional<Waiver> waiver) {
   const Suspicion& outage = tested.suspicion();
   const std::string when = TimeText(outage.time);
   if (!tested.control) {
@@ -162,8 +163,8 @@ std::string DegradationText(const JudgedRun& run, const TestedOutage& tested,
                 NameOf(run, outage.stream, true), " calls succeeded", time,
                 reports::ShareText(tested.control->calls.OkPerMillion()));
   if (waiver) {
-    return absl::StrCat(text, " in a run without faults; not checked: ",
-                        Info(*waiver).reason);
+    return absl::StrCat(
+        text, " in a run without faults; not checked: ", Info(*waiver).reason);
   }
   return absl::StrCat(text, " in a run without faults",
                       DisturbanceText(run, outage));
@@ -185,8 +186,9 @@ std::string OutageText(const JudgedRun& run, const TestedOutage& tested) {
   const Suspicion& outage = tested.suspicion();
   const JudgedOutage judged = JudgeOutage(tested, run.scenario, run.result);
   std::string text =
-      outage.is_total() ? FailedCallsText(run, outage.stream, outage.calls, outage.time)
-           : DegradationText(run, tested, judged.waiver);
+      outage.is_total()
+          ? FailedCallsText(run, outage.stream, outage.calls, outage.time)
+          : DegradationText(run, tested, judged.waiver);
   if (tested.stuck() || judged.outcome == OutageOutcome::kSlow)
     return text + FairWorldText(run, *tested.fair);
   if (!outage.is_total()) return text;
@@ -200,7 +202,8 @@ std::string OutageText(const JudgedRun& run, const TestedOutage& tested) {
     if (tested.remains->without_later_bursts)
       omitted.emplace_back("the later load bursts");
     absl::StrAppend(
-        &text, "; the outage also occurs in a rerun without ", ListText(omitted),
+        &text, "; the outage also occurs in a rerun without ",
+        ListText(omitted),
         outage.lasted_to_end
             ? ""
             : RecoveryTimeHint(run.result.liveness, outage.time.length()));
@@ -236,9 +239,9 @@ std::string NodeDegradationText(const Degradation& worse) {
                         ", versus ", failures(worse.control.calls), kControl);
   }
   if (worse.kind == Degradation::Kind::kFewerServingNodes) {
-    return absl::StrCat("fails ", requests, "; nodes that serve them: ",
-                        worse.serving_nodes, ", versus ",
-                        worse.serving_nodes_in_control, kControl);
+    return absl::StrCat("fails ", requests,
+                        "; nodes that serve them: ", worse.serving_nodes,
+                        ", versus ", worse.serving_nodes_in_control, kControl);
   }
   return absl::StrCat("takes ", sample.latency / kMillisecond, " ms for ",
                       requests, ", versus ",
@@ -269,8 +272,8 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   }
   return absl::StrCat(
       first.node == kNoNode ? "the system" : NodeName(first.node), also, " ",
-      first.degradation ? NodeDegradationText(*first.degradation) : first.why, ", ", ShortDuration(first.waited),
-      " after the faults were healed",
+      first.degradation ? NodeDegradationText(*first.degradation) : first.why,
+      ", ", ShortDuration(first.waited), " after the faults were healed",
       result.waiver ? "; allowed by expect.nodes_recover" : "");
 }
 
@@ -730,8 +733,8 @@ std::string WhyNotRecovered(const JudgedRun& run) {
         result.rule == Rule::kSurvives || result.rule == Rule::kServes ||
         result.rule == Rule::kNodesRecover || result.rule == Rule::kMetastable;
     const TestedOutage* const outage = result.Get<TestedOutage>();
-    if ((of_phase ||
-         (outage != nullptr && outage->stuck() && outage->suspicion().lasted_to_end)) &&
+    if ((of_phase || (outage != nullptr && outage->stuck() &&
+                      outage->suspicion().lasted_to_end)) &&
         result.status != RuleStatus::kHeld && HasEvidence(result)) {
       return LivenessSummary(run, result);
     }
@@ -748,7 +751,9 @@ void AddOmittedChecks(const JudgedRun& run, std::vector<VerdictLine>* lines) {
                       VerdictLine::kNotChecked});
   };
   add("errors and latency of each node");
-  const auto waived = [](const TestedOutage& one) { return one.suspicion().waiver.has_value(); };
+  const auto waived = [](const TestedOutage& one) {
+    return one.suspicion().waiver.has_value();
+  };
   if (absl::c_any_of(run.result.liveness.outages, waived))
     add("causes of permitted outages");
 }

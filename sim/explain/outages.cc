@@ -41,16 +41,17 @@ bool Overlap(const ReportOutage& a, const ReportOutage& b) {
 }
 
 // The calls that overlap a time, and the errors of those that did not succeed.
-// The clients after those of the workload make the final checks. `reads` selects
-// only the reads, or only the other calls.
+// The clients after those of the workload make the final checks. `reads`
+// selects only the reads, or only the other calls.
 class Errors {
  public:
-  Errors(const JudgedRun& run, const Interval& time,
-         std::uint64_t last_client, std::optional<bool> reads = {}) {
+  Errors(const JudgedRun& run, const Interval& time, std::uint64_t last_client,
+         std::optional<bool> reads = {}) {
     const reports::History& history = run.result.history;
-    const auto count = [&](const auto& call, bool is_read, Slice error, Slice otherwise) {
-      if (reads == !is_read || call.client > last_client || call.call_ns >= time.to_ns ||
-          call.return_ns < time.from_ns)
+    const auto count = [&](const auto& call, bool is_read, Slice error,
+                           Slice otherwise) {
+      if (reads == !is_read || call.client > last_client ||
+          call.call_ns >= time.to_ns || call.return_ns < time.from_ns)
         return;
       ++all_;
       if (call.outcome == reports::Outcome::kOk) return;
@@ -67,7 +68,8 @@ class Errors {
       if (call.ok() || !reports::WasServed(history, call))
         count(call, call.ReadsOnly(), history.name(call.error), "refused");
     }
-    for (const auto& scan : history.scans()) count(scan, true, "", "failed scan");
+    for (const auto& scan : history.scans())
+      count(scan, true, "", "failed scan");
   }
 
   bool any() const { return failed_ > 0; }
@@ -272,7 +274,8 @@ std::optional<Interval> UnservedTimeOf(const RunResult& result,
   Nanos from = facts.served_since;
   for (const TestedOutage& tested : facts.outages) {
     const Suspicion& outage = tested.suspicion();
-    if (outage.is_total() && !outage.waiver && outage.time.to_ns > facts.served_since)
+    if (outage.is_total() && !outage.waiver &&
+        outage.time.to_ns > facts.served_since)
       from = std::min(from, outage.time.from_ns);
   }
   return Interval{from, violation.time.to_ns};
@@ -283,9 +286,11 @@ std::string OutageFacts(const JudgedRun& run, const Interval& time) {
   for (const bool reads : {false, true}) {
     const Errors errors(run, time, UINT64_MAX, reads);
     if (!errors.any()) continue;
-    parts.push_back(absl::StrCat(
-        errors.ShareText(reads ? "read" : HasPlainRequests(run.result) ? "request" : "write"),
-        " did not succeed: ", errors.ListText()));
+    parts.push_back(
+        absl::StrCat(errors.ShareText(reads                          ? "read"
+                                      : HasPlainRequests(run.result) ? "request"
+                                                                     : "write"),
+                     " did not succeed: ", errors.ListText()));
   }
   if (parts.empty()) return "";
   return absl::StrCat("Between ", reports::ShortDuration(time.from_ns), " and ",

@@ -262,9 +262,9 @@ std::string NotNeededText(const ShrinkReport& story) {
   }
   std::string out;
   if (!parts.empty()) {
-    out =
-        WrapText(absl::StrCat("This smaller scenario omits: ", absl::StrJoin(parts, ", "), "."),
-                 "", "  ");
+    out = WrapText(absl::StrCat("This smaller scenario omits: ",
+                                absl::StrJoin(parts, ", "), "."),
+                   "", "  ");
   }
   const std::string seeds = SeedsText(story.tolerance);
   return seeds.empty() ? out : absl::StrCat(out, seeds, "\n");

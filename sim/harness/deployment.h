@@ -188,9 +188,9 @@ class Deployment {
   // Runs the world for the system's own checks, after all of the workload's.
   virtual void RunFinalChecks() {}
 
-  // For SystemTraits::white_box (liveness/fair_world.h). From now on, the same clients
-  // make about this many calls per second in all, on all keys. They break no
-  // connections, and only RestartNodes restarts a node.
+  // For SystemTraits::white_box (liveness/fair_world.h). From now on, the same
+  // clients make about this many calls per second in all, on all keys. They
+  // break no connections, and only RestartNodes restarts a node.
   virtual void BeginFairWorld(std::uint32_t /*calls_per_second*/) {}
   // Adapts the fault-free control run, so that it carries the same load as this
   // run did at `time`.

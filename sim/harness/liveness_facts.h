@@ -94,7 +94,7 @@ struct Suspicion {
   // An outage may include a few last responses at its start. This is the time
   // of the last of them, if there are any.
   Nanos last_response = 0;
-  bool under_faults = false;  // unless kDown: a fault was active
+  bool under_faults = false;         // unless kDown: a fault was active
   FailureStreaks failure_streaks{};  // for kErrors
   Nanos longest_silence = 0;  // for kSlow: the longest time without a response
 
@@ -246,8 +246,8 @@ struct LivenessFacts {
   // The longest time in which the faults did not change, and the design had to
   // serve. If it is below `recovery_time`, availability was not tested.
   Nanos longest_required_service = 0;
-  Nanos recovery_time = 0;       // when no node is silent
-  std::string recovery_setting;  // see RecoveryPolicy::recovery_setting
+  Nanos recovery_time = 0;            // when no node is silent
+  std::string recovery_setting;       // see RecoveryPolicy::recovery_setting
   std::vector<TestedOutage> outages;  // the total ones first
   // Why the system did not start, if a fault during its first start is the
   // cause. The run then has no load.

@@ -177,9 +177,10 @@ struct RunResult {
   StoredValues stored_values;  // likewise
 };
 
-// Makes the run, and the reruns that its verdict needs (liveness/experiments.h). Fails
-// if the system cannot start even without faults; any other failure of the
-// system is in the result. REQUIRES: the scenario passed the parser's checks.
+// Makes the run, and the reruns that its verdict needs
+// (liveness/experiments.h). Fails if the system cannot start even without
+// faults; any other failure of the system is in the result. REQUIRES: the
+// scenario passed the parser's checks.
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options);
 

@@ -95,7 +95,8 @@ struct ExpectSpec {
   bool survives = true;
   // If true, the cluster must also recover under the scenario's own load,
   // unless it cannot carry that load without faults. If false, only an outage
-  // that continues in a fair world is a violation (sim/harness/liveness/fair_world.h).
+  // that continues in a fair world is a violation
+  // (sim/harness/liveness/fair_world.h).
   bool recovers_under_load = true;
   ServiceExpectation serves = ServiceExpectation::kWithoutFaults;
   // After the faults, every node must become ready again, and as many nodes

@@ -1,8 +1,9 @@
 #include "sim/triage/capsule.h"
 
-#include <vector>
 #include <iterator>
+#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -10,7 +11,6 @@
 #include "sim/harness/system/host_system.h"
 #include "sim/triage/materialise.h"
 #include "sim/triage/signature.h"
-#include "absl/algorithm/container.h"
 
 namespace wringer::sim {
 namespace {
@@ -82,7 +82,8 @@ CapsuleSpec OriginOfRun(const Scenario& scenario, FoundBy command) {
     origin.failed_runs = saved.failed_runs;
     origin.found_by = saved.found_by;
     if (!origin.found_by) return;
-    absl::c_copy(command.settings, std::back_inserter(origin.found_by->settings));
+    absl::c_copy(command.settings,
+                 std::back_inserter(origin.found_by->settings));
   };
   std::erase_if(command.settings, [](const std::string& setting) {
     return setting.starts_with("deployment");  // it may be a password

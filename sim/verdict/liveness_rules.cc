@@ -1,8 +1,8 @@
 #include "sim/verdict/liveness_rules.h"
 
 #include <algorithm>
-#include <optional>
 #include <iterator>
+#include <optional>
 
 #include "absl/algorithm/container.h"
 #include "sim/harness/liveness/halts.h"
@@ -231,7 +231,8 @@ class LivenessRules {
         facts_.all_requests_probed && facts_.unserved_requests.empty() &&
         all_nodes_ready_ && !StaysStuck() &&
         absl::c_any_of(result_.ledger.entries(), fired)) {
-      const bool measured = facts_.rate_measured && !facts_.control_run.lacks_rates;
+      const bool measured =
+          facts_.rate_measured && !facts_.control_run.lacks_rates;
       Add(Rule::kMetastable, measured ? kHeld : kUntested);
     }
     broken |= AddOutages(Rule::kRecoversInTime);
@@ -294,8 +295,8 @@ class LivenessRules {
       const bool of_phase = result.rule == Rule::kServes ||
                             result.rule == Rule::kMetastable ||
                             result.rule == Rule::kNodesRecover;
-      const bool unmeasured =
-          result.rule == Rule::kMetastable && result.Get<TestedOutage>() == nullptr;
+      const bool unmeasured = result.rule == Rule::kMetastable &&
+                              result.Get<TestedOutage>() == nullptr;
       if (!of_phase || result.status == kHeld || unmeasured) continue;
       worst = std::max(worst, result.status != kViolated ? Recovery::kOverloaded
                               : result.waiver ? Recovery::kNotRequired

@@ -50,7 +50,8 @@ struct Verdict {
   // the violations.
   std::optional<Violation> permitted_loss;
   Recovery recovery = Recovery::kNotTested;
-  bool slow = false;  // an outage was no violation, because it ends in a fair world
+  bool slow =
+      false;  // an outage was no violation, because it ends in a fair world
   // One for each key that the scenario has written in [expect].
   std::vector<ExpectationResult> expectations;
 

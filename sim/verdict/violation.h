@@ -66,10 +66,10 @@ struct Defect {
 //
 // A rule that held may have none, and so does kServes if the system did not
 // start. The measurements for limits are in Verdict::service_level.
-using Evidence =
-    std::variant<std::monostate, CheckEvidence, OracleViolation, Invariant,
-                 Halt, TestedOutage, UnservedRequest, UnreadyNode, BackgroundWork,
-                 Defect, Mark, Mutant, FaultSpec, LedgerEntry, Leak>;
+using Evidence = std::variant<std::monostate, CheckEvidence, OracleViolation,
+                              Invariant, Halt, TestedOutage, UnservedRequest,
+                              UnreadyNode, BackgroundWork, Defect, Mark, Mutant,
+                              FaultSpec, LedgerEntry, Leak>;
 
 struct RuleResult {
   Rule rule;

@@ -3,6 +3,7 @@ wringer_library(
   SOURCES
     cells.cc
     compared_run.cc
+    safety.cc
     test_conditions.cc
   DEPS
     reports_compare

@@ -73,6 +73,35 @@ std::string CellNamePart(const std::string& key, const std::string& label) {
   return speaks ? label : absl::StrCat(last, " ", label);
 }
 
+const MatrixSpec::Design* FindDesign(const MatrixSpec& matrix,
+                                     const std::string& value) {
+  const auto found = std::ranges::find(matrix.designs, LabelOf(value),
+                                       &MatrixSpec::Design::name);
+  return found == matrix.designs.end() ? nullptr : &*found;
+}
+
+// The named designs of a file are an axis, unless one lists some of them.
+absl::Status AddDesignAxis(const MatrixSpec& matrix, bool axes_are_of_file,
+                           std::vector<Axis>* axes) {
+  const auto written =
+      std::ranges::find(*axes, MatrixSpec::kDesignAxis, &Axis::key);
+  Axis all{MatrixSpec::kDesignAxis, {}};
+  for (const MatrixSpec::Design& design : matrix.designs)
+    all.values.push_back(absl::StrCat("\"", design.name, "\""));
+  if (written == axes->end()) {
+    if (axes_are_of_file && !all.values.empty())
+      axes->insert(axes->begin(), all);
+    return absl::OkStatus();
+  }
+  for (const std::string& value : written->values) {
+    if (FindDesign(matrix, value) != nullptr) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "unknown design ", value, ": matrix.designs has ",
+        all.values.empty() ? "none" : absl::StrJoin(all.values, ", ")));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
                                          const Scenario& base) {
   std::vector<Axis> axes;
@@ -86,6 +115,9 @@ absl::StatusOr<std::vector<Axis>> AxesOf(const CompareOptions& options,
     axes.push_back(std::move(axis));
   }
   if (axes.empty() && base.matrix) axes = base.matrix->axes;
+  if (base.matrix)
+    WR_RETURN_IF_ERROR(
+        AddDesignAxis(*base.matrix, options.axes.empty(), &axes));
   std::size_t cells = 1;
   for (const Axis& axis : axes) cells *= axis.values.size();
   if (axes.empty()) {
@@ -129,8 +161,9 @@ CompareOptions WithServerTuning(CompareOptions options,
 
 class MatrixMaker {
  public:
-  MatrixMaker(const CompareOptions& options, const std::vector<Axis>& axes)
-      : options_(options), axes_(axes) {
+  MatrixMaker(const CompareOptions& options, const std::vector<Axis>& axes,
+              MatrixSpec written)
+      : options_(options), axes_(axes), written_(std::move(written)) {
     for (const Axis& axis : axes) matrix_.axes.push_back(axis.key);
   }
 
@@ -160,8 +193,16 @@ class MatrixMaker {
                     .scenario = {}};
     for (std::size_t i = 0; i < axes_.size(); ++i) {
       cell.labels.push_back(LabelOf(cell.values[i]));
-      cell.settings.push_back(
-          absl::StrCat(axes_[i].key, "=", CommandLineValue(cell.values[i])));
+      const MatrixSpec::Design* const design =
+          axes_[i].key == MatrixSpec::kDesignAxis
+              ? FindDesign(written_, cell.values[i])
+              : nullptr;
+      for (const auto& [key, value] :
+           design != nullptr
+               ? design->settings
+               : std::vector{std::pair(axes_[i].key, cell.values[i])})
+        cell.settings.push_back(
+            absl::StrCat(key, "=", CommandLineValue(value)));
     }
     ParseResult read = LoadScenarioFile(options_.scenario, cell.settings);
     if (!read.ok()) {
@@ -197,6 +238,7 @@ class MatrixMaker {
 
   const CompareOptions options_;
   const std::vector<Axis>& axes_;
+  const MatrixSpec written_;
   DesignMatrix matrix_;
   std::vector<settings::Diagnostic> warnings_;  // of all cells
 };
@@ -212,7 +254,7 @@ absl::Status CheckValues(const std::vector<Axis>& axes,
       const bool runs = absl::c_any_of(
           matrix.cells,
           [&](const DesignCell& cell) { return cell.values[i] == value; });
-      if (runs) continue;
+      if (runs || axes[i].key == MatrixSpec::kDesignAxis) continue;
       const std::string setting =
           absl::StrCat(axes[i].key, "=", CommandLineValue(value));
       const ParseResult alone =
@@ -296,8 +338,9 @@ absl::StatusOr<Axis> ParseAxis(const std::string& text) {
 absl::StatusOr<DesignMatrix> MakeDesigns(const CompareOptions& options,
                                          const Scenario& base) {
   WR_ASSIGN_OR_RETURN(const std::vector<Axis> axes, AxesOf(options, base));
-  DesignMatrix matrix =
-      MatrixMaker(WithServerTuning(options, axes, base), axes).Make();
+  DesignMatrix matrix = MatrixMaker(WithServerTuning(options, axes, base), axes,
+                                    base.matrix.value_or(MatrixSpec()))
+                            .Make();
   WR_RETURN_IF_ERROR(CheckValues(axes, matrix, base));
   WR_RETURN_IF_ERROR(CheckRequiredSteps(matrix));
   if (matrix.cells.empty()) {

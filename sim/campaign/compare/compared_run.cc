@@ -227,12 +227,16 @@ std::string DisqualifyingFailure(const JudgedRun& run) {
         rule == Rule::kSurvives || rule == Rule::kServes ||
         rule == Rule::kMetastable ||
         (rule == Rule::kFencing && !run.scenario.workload.fencing) ||
-        broken.id == "safety/late-convergence";
+        broken.id == "safety/late-convergence" ||
+        // Faults that were drawn for another design may exceed this one's.
+        (run.scenario.source.generated && TraitsOf(run.scenario).white_box &&
+         Info(rule).kind == RuleKind::kLiveness);
     // We do not know what another system guarantees, so we only measure it.
     const bool measured = broken.Get<CheckEvidence>() != nullptr &&
                           !TraitsOf(run.scenario).white_box;
     if (!broken.waived && !no_bug && !measured) return TextOf(run, broken);
   }
+  if (run.scenario.source.generated) return "";
   if (run.result.end_reason == RunEnd::kEventLimit) {
     return "the run exceeded its event limit";
   }

@@ -373,7 +373,8 @@ std::vector<std::string> SweepWarnings(const SweepOutcome& o) {
 
 std::vector<SweepProblem> SweepProblems(const SweepOutcome& o) {
   std::vector<SweepProblem> problems;
-  if (o.tally->runs > 0 && o.CountScenariosNotRun() > 0 && !o.stopped_at_failure) {
+  if (o.tally->runs > 0 && o.CountScenariosNotRun() > 0 &&
+      !o.stopped_at_failure) {
     problems.push_back(
         {"Not run", absl::StrCat(o.CountScenariosNotRun(), " of ",
                                  Plural(o.plan->scenarios().size(), "scenario"),

@@ -265,8 +265,10 @@ std::string SweepVerdict(const SweepOutcome& o) {
   return absl::StrCat(word, reason.empty() ? "" : "   ", reason);
 }
 
-std::string SweepFindingsText(const SweepOutcome& o, const Style& style, bool verbose) {
-  return absl::StrCat(FailuresText(o, style, verbose), ProblemsText(o, style),
+std::string SweepFindingsText(const SweepOutcome& o, const Style& style,
+                              bool verbose) {
+  return absl::StrCat(
+      FailuresText(o, style, verbose), ProblemsText(o, style),
       LabeledRow("Report", o.results_directory.empty()
                                ? ""
                                : o.results_directory + "/report.html"));
@@ -277,8 +279,9 @@ std::string SweepText(const SweepOutcome& o, const Style& style, bool verbose) {
   const Color color = code == kHeld           ? Color::kGood
                       : code == kInconclusive ? Color::kWarn
                                               : Color::kBad;
-  return absl::StrCat(SummaryRows(o, verbose), SweepFindingsText(o, style, verbose),
-      style.Colorize(color, SweepVerdict(o)), "\n");
+  return absl::StrCat(SummaryRows(o, verbose),
+                      SweepFindingsText(o, style, verbose),
+                      style.Colorize(color, SweepVerdict(o)), "\n");
 }
 
 std::string FuzzedText(const Scenario& base) {

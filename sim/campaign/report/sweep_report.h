@@ -35,7 +35,8 @@ std::string SweepAnnotations(const SweepOutcome& outcome);
 std::string FuzzedText(const Scenario& base);
 
 // The part of SweepText between its counts and its verdict.
-std::string SweepFindingsText(const SweepOutcome& o, const reports::Style& style, bool verbose);
+std::string SweepFindingsText(const SweepOutcome& o,
+                              const reports::Style& style, bool verbose);
 
 }  // namespace wringer::sim
 

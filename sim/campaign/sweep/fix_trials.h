@@ -1,5 +1,5 @@
-// Tries the fixes that a shrunk run suggests on the failed runs of a sweep. They
-// share a symptom, but may have different causes.
+// Tries the fixes that a shrunk run suggests on the failed runs of a sweep.
+// They share a symptom, but may have different causes.
 #ifndef WR_SIM_CAMPAIGN_SWEEP_FIX_TRIALS_H_
 #define WR_SIM_CAMPAIGN_SWEEP_FIX_TRIALS_H_
 
@@ -16,8 +16,8 @@ using ChangedRun =
     absl::FunctionRef<ParseResult(std::size_t run, const SettingsChange&)>;
 
 // Sets the counts of each prevention to those of the `runs` failed runs. Drops
-// the preventions that repair none, and puts the best one first. Changes nothing
-// if the user stops it.
+// the preventions that repair none, and puts the best one first. Changes
+// nothing if the user stops it.
 void CountRepairedRuns(const Signature& failure, std::size_t runs,
                        ChangedRun changed, const RerunOptions& options,
                        Causes* causes);

@@ -85,8 +85,8 @@ std::string KnownTableToml(const CapsuleSpec& saved,
     absl::StrAppend(
         &text, "known.max_rate = ",
         *settings::ShareCodec::Write(MaxRateOf(saved.failed_runs, saved.runs)),
-        "  # the highest rate that ", saved.failed_runs, " of ", Plural(saved.runs, "run"),
-        " leaves plausible\n");
+        "  # the highest rate that ", saved.failed_runs, " of ",
+        Plural(saved.runs, "run"), " leaves plausible\n");
   }
   text += "known.match = [\n";
   for (const Signature& signature : match)
@@ -109,8 +109,12 @@ std::string KeptFailureToml(Scenario kept, std::vector<std::string> scenarios,
       saved.shrunk_from ? saved.shrunk_from->seed : *kept.seed;
   kept.regression = RegressionSpec{
       saved.signature->rule,
-      absl::StrCat("seed ", SeedText(seed), ", ", GetBuildInfo().commit), "",
-      std::move(scenarios), saved.found_by, saved.runs, saved.failed_runs};
+      absl::StrCat("seed ", SeedText(seed), ", ", GetBuildInfo().commit),
+      "",
+      std::move(scenarios),
+      saved.found_by,
+      saved.runs,
+      saved.failed_runs};
   return absl::StrCat("# Kept by `wringer keep`. Its signature: ",
                       SignatureText(*saved.signature), "\n\n", known,
                       DumpDifferences(kept));

@@ -5,8 +5,8 @@
 //   kept/lost-ack-64c2f1.toml    regression.scenarios = ["first.toml"]
 //
 // A sweep of a scenario runs its kept failures first, as they are written. One
-// with a [known] table also says which failures do not fail that sweep. Any other
-// one also runs in a few variations (variations.h).
+// with a [known] table also says which failures do not fail that sweep. Any
+// other one also runs in a few variations (variations.h).
 #ifndef WR_SIM_CAMPAIGN_SWEEP_KEPT_FAILURES_H_
 #define WR_SIM_CAMPAIGN_SWEEP_KEPT_FAILURES_H_
 

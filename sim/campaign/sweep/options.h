@@ -76,11 +76,11 @@ struct CompareOptions {
   std::uint64_t first_seed = 1;
   std::optional<std::uint64_t> seeds;  // for each design
   int workers = 0;                     // 0: one for each core
-  // --fuzz or --no-fuzz: also run under generated faults. Unset: if the scenario
-  // writes a guarantee.
+  // --fuzz or --no-fuzz: also run under generated faults. Unset: if the
+  // scenario writes a guarantee.
   std::optional<bool> fuzz;
-  std::string format = "text";         // text | json | csv | md
-  std::string html;                    // write the HTML page here
+  std::string format = "text";  // text | json | csv | md
+  std::string html;             // write the HTML page here
   PartFlags parts;
   std::string resume;  // reuse the runs of this results directory
 };

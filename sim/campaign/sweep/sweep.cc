@@ -13,18 +13,18 @@
 #include "sim/campaign/run_and_judge.h"
 #include "sim/campaign/sweep/build_id.h"
 #include "sim/campaign/sweep/failures.h"
+#include "sim/campaign/sweep/fix_trials.h"
 #include "sim/campaign/sweep/host.h"
 #include "sim/campaign/sweep/seed_scenario.h"
+#include "sim/campaign/sweep/variations.h"
 #include "sim/explain/divergence_report.h"
 #include "sim/explain/finding.h"
 #include "sim/explain/report/program.h"
 #include "sim/harness/nemesis/run_size.h"
 #include "sim/harness/system/host_system.h"
+#include "sim/triage/capsule.h"
 #include "sim/triage/files.h"
 #include "sim/triage/signature.h"
-#include "sim/campaign/sweep/variations.h"
-#include "sim/triage/capsule.h"
-#include "sim/campaign/sweep/fix_trials.h"
 
 namespace wringer::sim {
 namespace {
@@ -300,12 +300,14 @@ void Sweep::TryFixesOnFailedRuns(const FailureBucket& bucket,
   const std::string& file = plan_.Find(bucket.examples[0].scenario)->file();
   const std::set<RunKey>& failed = failed_runs_[{bucket.signature, file}];
   std::vector<RunKey> runs(failed.begin(), failed.end());
-  runs.resize(std::min<std::uint64_t>(runs.size(), reruns.runs.value_or(runs.size())));
+  runs.resize(
+      std::min<std::uint64_t>(runs.size(), reruns.runs.value_or(runs.size())));
   const auto changed = [&](std::size_t run, const SettingsChange& change) {
     const auto& [seed, path] = runs[run];
     const PlannedScenario& planned = *plan_.Find(path);
-    std::vector<std::string> settings =
-        planned.is_kept() ? VariationSettings(planned, seed) : options_.settings;
+    std::vector<std::string> settings = planned.is_kept()
+                                            ? VariationSettings(planned, seed)
+                                            : options_.settings;
     absl::c_copy(change.settings, std::back_inserter(settings));
     ParseResult result = LoadSwarm(planned.file(), settings);
     if (!result.ok()) return result;
@@ -347,11 +349,12 @@ absl::Status Sweep::Save(const SweepEnd& end, bool may_rerun,
     failure->keep_command =
         absl::StrCat(ProgramName(), " keep ", reference, " --known");
   }
-  const RerunOptions reruns{options_.reruns, workers(), [&](std::uint64_t runs) {
-    return end.tick(failure->name, runs);
-  }};
+  const RerunOptions reruns{
+      options_.reruns, workers(),
+      [&](std::uint64_t runs) { return end.tick(failure->name, runs); }};
   const FindingLocation place{
-      failure->directory, planned.file(), failure->replay_command, OriginOf(bucket),
+      failure->directory, planned.file(), failure->replay_command,
+      OriginOf(bucket),
       [&](Causes* causes) { TryFixesOnFailedRuns(bucket, reruns, causes); }};
   // What an earlier call has saved may have been shrunk or edited since.
   const bool was_saved = IsCompleteFinding(place.directory);
@@ -452,7 +455,8 @@ absl::StatusOr<SweepOutcome> Sweep::Conclude(const SweepEnd& end) {
   if (options_.parts.parts == 0)
     outcome.cpu.other_ns =
         std::max<std::int64_t>(0, after_runs - campaign_.own_cpu_ns());
-  if (!outcome.interrupted && !outcome.stopped_at_failure && end.missing_parts.empty()) {
+  if (!outcome.interrupted && !outcome.stopped_at_failure &&
+      end.missing_parts.empty()) {
     outcome.marks_missed = MarksMissed(plan_, tally);
     outcome.missed_steps = StepsMissed(plan_, tally);
     RepeatPassedRuns(end, &outcome);

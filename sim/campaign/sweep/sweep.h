@@ -70,7 +70,8 @@ class Sweep {
   absl::Status SaveFailures(const SweepEnd& end, SweepOutcome* outcome);
   absl::Status Save(const SweepEnd& end, bool may_rerun, SweepFailure* failure,
                     SweepOutcome* outcome);
-  void TryFixesOnFailedRuns(const FailureBucket& bucket, const RerunOptions& reruns, Causes* causes);
+  void TryFixesOnFailedRuns(const FailureBucket& bucket,
+                            const RerunOptions& reruns, Causes* causes);
   CapsuleSpec OriginOf(const FailureBucket& bucket) const;
 
   const SweepOptions& options_;

@@ -146,7 +146,7 @@ std::vector<std::string> UntestedScenarios(const SeedPlan& plan,
   std::erase_if(paths, [&plan](const std::string& path) {
     const PlannedScenario& planned = *plan.Find(path);
     return planned.variations > 0 || (!planned.unfuzzed_path.empty() &&
-           !HasLimitsToJudge(planned.scenario));
+                                      !HasLimitsToJudge(planned.scenario));
   });
   return paths;
 }

@@ -84,7 +84,7 @@ struct SweepOutcome {
   int workers = 1;
   bool interrupted = false;
   bool stopped_at_failure = false;  // by --fail-fast
-  bool is_fuzzing = false;  // the runs are those of `fuzz`
+  bool is_fuzzing = false;          // the runs are those of `fuzz`
   // This process only collected results, and planned runs are missing. Always
   // false if the sweep began with --for or --runs.
   bool unfinished = false;

@@ -17,13 +17,13 @@
 #include "sim/campaign/sweep/host.h"
 #include "sim/campaign/sweep/kept_failures.h"
 #include "sim/campaign/sweep/seed_scenario.h"
+#include "sim/campaign/sweep/variations.h"
 #include "sim/explain/finding.h"
 #include "sim/explain/report/program.h"
 #include "sim/scenario/file/scenario_directory.h"
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/triage/files.h"
 #include "sim/triage/signature.h"
-#include "sim/campaign/sweep/variations.h"
 
 namespace wringer::sim {
 namespace {

@@ -32,8 +32,8 @@ std::vector<std::string> ShiftedFaults(const Scenario& saved,
   std::vector<std::string> settings;
   for (const FaultSpec* fault : timed) {
     if (fault->trigger.at < from) continue;
-    settings.push_back(absl::StrCat("faults.timeline.", fault->id, ".at=",
-                                    fault->trigger.at + shift, "ns"));
+    settings.push_back(absl::StrCat("faults.timeline.", fault->id,
+                                    ".at=", fault->trigger.at + shift, "ns"));
   }
   if (shift > 0)
     settings.push_back(

@@ -138,8 +138,9 @@ class VerificationPlanner {
     if (!sweep) {
       return absl::InvalidArgumentError(
           error.ok() ? ""
-                     : error.message + "; run `verify` in the directory in "
-                                       "which the failure was found");
+                     : error.message +
+                           "; run `verify` in the directory in "
+                           "which the failure was found");
     }
     PlannedScenario fresh = *sweep->Find(file_);
     std::erase_if(fresh.known, [this](const KnownFailure& known) {
@@ -171,16 +172,18 @@ class VerificationPlanner {
     saved.known.reset();
     if (auto expected = std::exchange(saved.expect.violation, std::nullopt))
       saved.expect.also.push_back(*expected);
-    saved.regression = RegressionSpec{plan_.failure.rule, "",          "", {file_},
-                                      origin.found_by,    origin.runs, origin.failed_runs};
+    saved.regression = RegressionSpec{
+        plan_.failure.rule, "", "", {file_}, origin.found_by, origin.runs,
+        origin.failed_runs};
     if (is_smallest) RequireFiredFaults(origin, &saved);
     const std::string file = absl::StrCat(
         request_.directory, is_smallest ? "/saved.toml" : "/as-found.toml");
     WR_RETURN_IF_ERROR(WriteFile(file, DumpScenario(saved)));
     ParseResult written = LoadScenarioFile(file, {});
     if (!written.ok()) {
-      const auto first = std::ranges::find(written.diagnostics, settings::Severity::kError,
-                                           &settings::Diagnostic::severity);
+      const auto first =
+          std::ranges::find(written.diagnostics, settings::Severity::kError,
+                            &settings::Diagnostic::severity);
       if (is_smallest) plan_.misfit = first->message;
       return absl::OkStatus();
     }
@@ -236,8 +239,9 @@ VerifyResult::Answer AnswerOf(const Verification& plan,
   if (plan.saved_path.empty() || !counts.unfired_faults.empty())
     return kFaultsDoNotFire;
   if (plan.fresh_path.empty()) return kUnknownOrigin;
-  if (counts.expected_failures ? *counts.expected_failures < kMinExpectedFailures
-                               : counts.fresh_runs < kMinFreshSeeds)
+  if (counts.expected_failures
+          ? *counts.expected_failures < kMinExpectedFailures
+          : counts.fresh_runs < kMinFreshSeeds)
     return kTooFewRuns;
   return outcome.exit_code() == kHeld ? kNotSeen : kNoVerdict;
 }

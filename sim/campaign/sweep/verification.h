@@ -1,6 +1,7 @@
 // Tests whether a fix works: a sweep of the saved faults with varied timing,
-// and of enough fresh seeds for the rate at which the failure was seen. Both use
-// the scenario file as it is now, because the fix may be an edit of that file.
+// and of enough fresh seeds for the rate at which the failure was seen. Both
+// use the scenario file as it is now, because the fix may be an edit of that
+// file.
 #ifndef WR_SIM_CAMPAIGN_SWEEP_VERIFICATION_H_
 #define WR_SIM_CAMPAIGN_SWEEP_VERIFICATION_H_
 

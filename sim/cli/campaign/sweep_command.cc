@@ -284,8 +284,8 @@ class SweepCommand {
   }
 
   int Conclude(std::int64_t real_ns) {
-    const absl::StatusOr<sim::SweepOutcome> outcome =
-        ConcludeWithProgress(common_, {real_ns, missing_, unfinished_}, &*sweep_);
+    const absl::StatusOr<sim::SweepOutcome> outcome = ConcludeWithProgress(
+        common_, {real_ns, missing_, unfinished_}, &*sweep_);
     if (!outcome.ok()) return PrintToolError(outcome.status());
     if (IsFinished()) results_->MarkFinished().IgnoreError();
     if (common_.json) {

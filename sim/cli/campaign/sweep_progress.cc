@@ -5,9 +5,9 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "sim/triage/signature.h"
-#include "sim/cli/failure_reference.h"
 #include "sim/cli/campaign/parts.h"
+#include "sim/cli/failure_reference.h"
+#include "sim/triage/signature.h"
 
 namespace wringer::cli {
 namespace {
@@ -91,7 +91,8 @@ void SweepProgress::OnRecord(const sim::RunRecord& record, bool new_bucket) {
 absl::StatusOr<sim::SweepOutcome> ConcludeWithProgress(
     const CommonOptions& common, sim::SweepEnd end, sim::Sweep* sweep) {
   StatusLine status(common, StatusLine::kEveryHalfMinute);
-  end.reference = [&common](const std::string& name, const std::string& directory) {
+  end.reference = [&common](const std::string& name,
+                            const std::string& directory) {
     return FailureReference(common, name, directory);
   };
   end.tick = [&status](const std::string& name, std::uint64_t reruns) {

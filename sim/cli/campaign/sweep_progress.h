@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "reports/render/style.h"
+#include "sim/campaign/sweep/sweep.h"
 #include "sim/campaign/tally.h"
 #include "sim/cli/terminal.h"
-#include "sim/campaign/sweep/sweep.h"
 
 namespace wringer::cli {
 

@@ -25,6 +25,7 @@
 #include "sim/campaign/campaign.h"
 #include "sim/campaign/compare/cells.h"
 #include "sim/campaign/compare/compared_run.h"
+#include "sim/campaign/compare/safety.h"
 #include "sim/campaign/compare/test_conditions.h"
 #include "sim/campaign/sweep/build_id.h"
 #include "sim/campaign/sweep/host.h"
@@ -159,12 +160,16 @@ class Compare {
     if (incomplete != sim::kHeld && !DropIncompleteSeeds()) return incomplete;
     if (!AnyDefect() && ReportMissedSteps()) return sim::kInconclusive;
     DropUntestedConstraints();
+    SaveViolations();
     comparison_.tested =
         sim::DescribeTestConditions(matrix_.cells, KindsFired(comparison_));
     if (!options_.yearly_failure_rates.empty()) AddYears();
     comparison_.conditions =
         sim::TestConditionsSummary(matrix_.cells, KindsFired(comparison_)) +
-        SimulatorOnlySettings();
+        (fuzzes_ ? absl::StrCat(" Safety also under generated faults, in ",
+                                seeds_, " more runs of each design.")
+                 : "") +
+        (common_.verbose > 0 || !text ? SimulatorOnlySettings() : "");
     if (text) {
       PrintStdout(reports::ComparisonText(comparison_, StyleFor(common_, 1),
                                           common_.verbose > 0));
@@ -232,6 +237,10 @@ class Compare {
     comparison_.left_out = matrix_.invalid_combinations;
     comparison_.baseline = matrix_.baseline;
     comparison_.curve_axis = CurveAxis();
+    comparison_.written_guarantees = sim::WrittenGuarantees(base->expect);
+    comparison_.knows_guarantees = known_design_;
+    fuzzes_ = options_.fuzz.value_or(!comparison_.written_guarantees.empty()) &&
+              !base->faults.random;
     const int code = SetGoals(base->matrix.value_or(sim::MatrixSpec()));
     AddCells();
     return code;
@@ -269,8 +278,27 @@ class Compare {
            .position = x ? *sim::NumberIn(cell.labels[*x]) : 0,
            .curve =
                NameOfPart(cell, [x](std::size_t axis) { return axis != x; }),
-           .runs = std::vector<ComparedRun>(seeds_)});
+           .runs = std::vector<ComparedRun>(seeds_),
+           .fuzzed_runs = std::vector<ComparedRun>(fuzzes_ ? seeds_ : 0)});
+      if (!known_design_) continue;
+      for (const sim::Rule rule : sim::GuaranteedRules(cell.scenario))
+        comparison_.cells.back()
+            .guarantees[*reports::FindGuarantee(sim::ShortName(rule))] = true;
     }
+  }
+
+  void SaveViolations() {
+    if (!sim::HasViolationToSave(comparison_)) return;
+    const absl::StatusOr<std::string> directory =
+        results_
+            ? results_->path()
+            : sim::MakeDatedDirectory(common_.output_directory,
+                                      "compare-" + sim::GetBuildInfo().commit);
+    const absl::Status saved =
+        directory.ok()
+            ? sim::SaveViolations(matrix_.cells, *directory, &comparison_)
+            : directory.status();
+    if (!saved.ok()) PrintWarning(saved.message());
   }
 
   // Of two numeric axes with equally many values, prefers the load.
@@ -454,6 +482,8 @@ class Compare {
     add("--axis", options_.axes);
     add("--where", options_.constraints);
     add("--best", options_.ranking_metrics);
+    if (options_.fuzz)
+      words.emplace_back(*options_.fuzz ? "--fuzz" : "--no-fuzz");
     if (!options_.yearly_failure_rates.empty())
       add("--a-year", {options_.yearly_failure_rates});
     if (options_.first_seed != 1) {
@@ -485,8 +515,9 @@ class Compare {
   // still has seeds that all designs have run.
   sim::SeedPlan PlanOfDesigns() const {
     std::vector<sim::PlannedScenario> designs;
-    for (std::size_t i = 0; i < matrix_.cells.size(); ++i) {
-      const sim::Scenario& scenario = matrix_.cells[i].scenario;
+    for (std::size_t i = 0; i < RunsPerSeed(); ++i) {
+      const sim::Scenario& scenario =
+          matrix_.cells[i % matrix_.cells.size()].scenario;
       designs.push_back({.path = NumberedName(i),
                          .scenario = scenario,
                          .identity = sim::IdentityOf(scenario),
@@ -497,8 +528,24 @@ class Compare {
   }
 
   // The name includes the design's number, because two names may be equal.
-  std::string NumberedName(std::size_t cell) const {
-    return absl::StrCat(cell + 1, " ", comparison_.cells[cell].name);
+  std::string NumberedName(std::size_t slot) const {
+    return absl::StrCat(
+        slot + 1, " ", comparison_.cells[slot % comparison_.cells.size()].name);
+  }
+
+  // The runs of one seed have slots: first those of all designs as written,
+  // then the fuzzed ones.
+  std::size_t RunsPerSeed() const {
+    return matrix_.cells.size() * (fuzzes_ ? 2 : 1);
+  }
+
+  // Counts the run as done.
+  ComparedRun& CompleteRun(std::size_t slot, std::uint64_t seed) {
+    const std::size_t designs = comparison_.cells.size();
+    reports::ComparedCell& cell = comparison_.cells[slot % designs];
+    ++designs_done_by_seed_[seed - options_.first_seed];
+    return (slot < designs ? cell.runs
+                           : cell.fuzzed_runs)[seed - options_.first_seed];
   }
 
   sim::CampaignOptions Limits() const {
@@ -556,13 +603,18 @@ class Compare {
         Limits(), &plan, results_ ? &*results_ : nullptr,
         [this](const sim::PlannedScenario& design, std::uint64_t seed) {
           sim::RunRecord record;
-          const ComparedRun run =
-              sim::MeasureDesign(design.scenario, seed, &stacks_);
+          const std::size_t slot = cell_by_name_.at(design.path);
+          const std::size_t designs = matrix_.cells.size();
+          const ComparedRun run = sim::MeasureDesign(
+              slot < designs
+                  ? design.scenario
+                  : sim::FuzzedDesign(matrix_.cells, slot - designs, seed),
+              seed, &stacks_);
           record.digest = run.digest;
           record.summary = sim::EncodeComparedRun(run);
           return record;
         });
-    for (std::size_t i = 0; i < matrix_.cells.size(); ++i) {
+    for (std::size_t i = 0; i < RunsPerSeed(); ++i) {
       cell_by_name_[NumberedName(i)] = i;
     }
     designs_done_by_seed_.assign(seeds_, 0);
@@ -591,8 +643,7 @@ class Compare {
   }
 
   absl::Status RunCampaign(sim::Campaign* campaign) {
-    CompareProgress screen(common_, matrix_.cells.size(), seeds_,
-                           Parallelism());
+    CompareProgress screen(common_, RunsPerSeed(), seeds_, Parallelism());
     const auto on_record = [&](const sim::RunRecord& record, bool) {
       // With --resume, the saved runs may include seeds that are not needed.
       if (record.seed - options_.first_seed >= seeds_) return;
@@ -630,15 +681,11 @@ class Compare {
       AddFailedRun(cell, record.seed, std::string(answer.status().message()));
       return;
     }
-    const std::uint64_t seed = record.seed - options_.first_seed;
-    comparison_.cells[cell].runs[seed] = *std::move(answer);
-    ++designs_done_by_seed_[seed];
+    CompleteRun(cell, record.seed) = *std::move(answer);
   }
 
   void AddFailedRun(std::size_t cell, std::uint64_t seed, std::string defect) {
-    const std::uint64_t number = seed - options_.first_seed;
-    ComparedRun& run = comparison_.cells[cell].runs[number];
-    ++designs_done_by_seed_[number];
+    ComparedRun& run = CompleteRun(cell, seed);
     run.defect = std::move(defect);
     run.seed = seed;
     run.values.fill(reports::kNoValue);
@@ -650,14 +697,17 @@ class Compare {
   bool DropIncompleteSeeds() {
     std::size_t kept = 0;
     for (std::size_t seed = 0; seed < seeds_; ++seed) {
-      if (designs_done_by_seed_[seed] < comparison_.cells.size()) continue;
+      if (designs_done_by_seed_[seed] < RunsPerSeed()) continue;
       for (reports::ComparedCell& cell : comparison_.cells) {
         std::swap(cell.runs[kept], cell.runs[seed]);
+        if (fuzzes_) std::swap(cell.fuzzed_runs[kept], cell.fuzzed_runs[seed]);
       }
       ++kept;
     }
-    for (reports::ComparedCell& cell : comparison_.cells)
+    for (reports::ComparedCell& cell : comparison_.cells) {
       cell.runs.resize(kept);
+      if (fuzzes_) cell.fuzzed_runs.resize(kept);
+    }
     PrintStderr(
         absl::StrCat(interrupted != 0 ? "interrupted: " : "incomplete: ", kept,
                      " of ", seeds_, " seeds completed for all designs\n"));
@@ -674,8 +724,8 @@ class Compare {
 
   bool AnyDefect() const {
     for (const reports::ComparedCell& cell : comparison_.cells) {
-      for (const ComparedRun& run : cell.runs) {
-        if (!run.defect.empty()) return true;
+      for (const ComparedRun* run : cell.AllRuns()) {
+        if (!run->defect.empty()) return true;
       }
     }
     return false;
@@ -698,12 +748,13 @@ class Compare {
   const sim::CompareOptions& options_;
   sim::DesignMatrix matrix_;
   bool known_design_ = false;  // the scenario is one of our database
+  bool fuzzes_ = false;
   std::uint64_t seeds_ = 0;
   Comparison comparison_;
   reports::FailureRates rates_;  // --a-year
   // Number of designs that have run, by seed.
   std::vector<std::size_t> designs_done_by_seed_;
-  std::map<std::string, std::size_t> cell_by_name_;  // index, by NumberedName
+  std::map<std::string, std::size_t> cell_by_name_;  // slot, by NumberedName
   std::optional<sim::ResultsDir> results_;
   std::vector<sim::Part> missing_;  // parts that did not end
   fiber::StackSlabCache stacks_;    // used in workers

@@ -32,8 +32,9 @@ int KeepFailure(const CommonOptions& common, const KeepOptions& options) {
                       "omit --seed and --set, or edit the kept file");
   }
   scenario->seed = ChooseSeed(options.seed, *scenario);
-  const auto files = sim::KeepFailure(
-      {options.scenario, *scenario, options.mark_as_known, options.output, options.settings});
+  const auto files =
+      sim::KeepFailure({options.scenario, *scenario, options.mark_as_known,
+                        options.output, options.settings});
   if (absl::IsUnavailable(files.status()))
     return PrintToolError(files.status());
   if (!files.ok()) return PrintError(files.status().message());

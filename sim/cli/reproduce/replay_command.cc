@@ -126,9 +126,10 @@ int CompareWithCapsule(const CommonOptions& common, const sim::FinishedRun& run,
     if (common.verbose > 0) say(*difference);
     return sim::kHeld;
   }
-  say(absl::StrCat("FAIL   the run does not match the capsule\n", *difference,
-                   "  if you have changed the code, use `verify` to test the fix, "
-                   "or add --force\n"));
+  say(absl::StrCat(
+      "FAIL   the run does not match the capsule\n", *difference,
+      "  if you have changed the code, use `verify` to test the fix, "
+      "or add --force\n"));
   return sim::kNotDeterministic;
 }
 

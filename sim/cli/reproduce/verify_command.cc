@@ -23,11 +23,13 @@ using sim::VerifyResult;
 
 // By VerifyResult::Answer.
 constexpr const char* kVerifyAnswerIds[] = {
-    "still-fails",    "fails-otherwise", "faults-do-not-fire", "too-few-runs",
-    "unknown-origin", "no-verdict",      "not-seen"};
+    "still-fails",  "fails-otherwise", "faults-do-not-fire",
+    "too-few-runs", "unknown-origin",  "no-verdict",
+    "not-seen"};
 
 std::string NotSeenText(const VerifyResult& result) {
-  const std::string runs = "not seen in " + sim::Plural(result.fresh_runs, "fresh run");
+  const std::string runs =
+      "not seen in " + sim::Plural(result.fresh_runs, "fresh run");
   if (!result.expected_failures)
     return runs + "; a single run found it, so its rate is unknown";
   return absl::StrCat(runs, ", where about ", *result.expected_failures,

@@ -143,9 +143,10 @@ int CrashcheckScenario(const CommonOptions& common,
                    : sweep->counts.conclusive() ? sim::kHeld
                                                 : sim::kInconclusive;
   if (common.json) {
-    const auto saved =
-        failed ? SaveWithProgress(common, *failed, options.scenario, {})
-               : std::nullopt;
+    const auto saved = failed
+                           ? SaveWithProgress(common, *failed, options.scenario,
+                                              RunOptionsCli())
+                           : std::nullopt;
     PrintStdout(SweepJson(options, seed, sweep->counts, failed,
                           saved ? saved->report.replay : ""));
     return code;

@@ -188,14 +188,15 @@ std::optional<sim::SavedFinding> SaveWithProgress(
     sim::FindingLocation place{directory, subject,
                                ReplayCommandLine(common, name, directory)};
     place.origin = sim::OriginOfRun(
-        run.scenario, {run.scenario.source.generated, options.swarm.beyond_fault_tolerance,
-                       options.swarm.feature, options.settings});
+        run.scenario,
+        {run.scenario.source.generated, options.swarm.beyond_fault_tolerance,
+         options.swarm.feature, options.settings});
     place.origin.scenarios = sim::ScenariosOf(subject, run.scenario);
     const char* const work = sim::HasGeneratedFaults(run.scenario)
                                  ? "shrinking "
                                  : "finding the causes of ";
-    return sim::SaveFinding(run, place,
-                            RerunsWithProgress(&status, work + name, options.reruns));
+    return sim::SaveFinding(
+        run, place, RerunsWithProgress(&status, work + name, options.reruns));
   };
   absl::StatusOr<sim::SavedFinding> saved = save();
   status.Clear();
@@ -225,8 +226,7 @@ int PrintAndSaveRun(const CommonOptions& common, const RunOptionsCli& options,
   if (has_text) PrintStdout(reports::RunSummaryText(brief, text, style));
   std::optional<sim::SavedFinding> saved;
   if (conclusion.save && run.verdict.failed() && run.ran_to_end())
-    saved =
-        SaveWithProgress(common, run, conclusion.scenario_path, options);
+    saved = SaveWithProgress(common, run, conclusion.scenario_path, options);
   const reports::RunReport explained =
       saved ? std::move(saved->report)
             : ReportOf(common, options, printed, conclusion.find_causes);

@@ -39,9 +39,10 @@ int CompareTwoRuns(const CommonOptions& common, const std::string& subject,
 
 // Saves a failed run below --out, and shows the progress of its reruns. If that
 // fails, prints a warning and returns nullopt.
-std::optional<sim::SavedFinding> SaveWithProgress(
-    const CommonOptions& common, const sim::FinishedRun& run,
-    const std::string& subject, const RunOptionsCli& options);
+std::optional<sim::SavedFinding> SaveWithProgress(const CommonOptions& common,
+                                                  const sim::FinishedRun& run,
+                                                  const std::string& subject,
+                                                  const RunOptionsCli& options);
 
 // What a command prints and saves besides the verdict of its run.
 struct RunOutputOptions {

@@ -3,11 +3,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/base/counted.h"
 #include "reports/report/format_numbers.h"
 #include "sim/explain/report/program.h"
 #include "sim/scenario/names.h"
-#include "absl/strings/str_join.h"
 
 namespace wringer::sim {
 namespace {
@@ -100,10 +100,11 @@ std::string WriteCostText(const WriteCost& then, const WriteCost& now) {
   std::vector<std::string> costs;
   for (const auto& [what, cost] :
        {std::pair("a write takes ", &WriteCost::median_latency),
-        std::pair("the longest time without writes is ", &WriteCost::longest_outage)}) {
+        std::pair("the longest time without writes is ",
+                  &WriteCost::longest_outage)}) {
     if (ShortDuration(then.*cost) == ShortDuration(now.*cost)) continue;
-    costs.push_back(absl::StrCat(what, ShortDuration(then.*cost), " instead of ",
-                                 ShortDuration(now.*cost)));
+    costs.push_back(absl::StrCat(what, ShortDuration(then.*cost),
+                                 " instead of ", ShortDuration(now.*cost)));
   }
   if (costs.empty()) return "It has no measurable cost in this run.";
   return absl::StrCat("In this run, ", absl::StrJoin(costs, ", and "), ".");
@@ -147,7 +148,8 @@ void FillCauses(const JudgedRun& run, const Causes& causes,
                       "was also tested with ", one.clients, " clients.");
     }
     out.remedies.push_back({one.change.description, std::move(detail),
-                            FormatSetFlags(one.change.settings).substr(1), one.runs_tried, one.runs_repaired});
+                            FormatSetFlags(one.change.settings).substr(1),
+                            one.runs_tried, one.runs_repaired});
   }
 }
 

@@ -101,7 +101,9 @@ void FillFaults(const RunResult& result, reports::RunReport* report) {
     fault.target = entry.target;
     fault.result = ResultOf(entry.verdict());
     if (entry.fired) {
-      fault.from_ns = entry.fired_in_boot ? *entry.fired_in_boot - result.load_began : entry.fired_at;
+      fault.from_ns = entry.fired_in_boot
+                          ? *entry.fired_in_boot - result.load_began
+                          : entry.fired_at;
       fault.to_ns = entry.instantaneous   ? fault.from_ns
                     : entry.ended_at >= 0 ? entry.ended_at
                                           : report->end_ns;

@@ -26,8 +26,8 @@
 #include "sim/scenario/load_curve.h"
 #include "sim/scenario/names.h"
 #include "sim/triage/rerun.h"
-#include "sim/verdict/streams.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/streams.h"
 
 namespace wringer::sim {
 namespace {
@@ -104,21 +104,24 @@ void FillChecks(const RunToReport& run, RunReport* report) {
     ReportCheck& one = report->checks.emplace_back();
     one.name = line.sign == LineSign::kNeutral ? line.label() : line.name;
     one.summary = line.text;
-    one.result = line.sign == LineSign::kViolated  ? ReportCheck::kViolated
-                 : line.sign == LineSign::kHolds ? ReportCheck::kHolds
-                 : line.sign == LineSign::kWarning && !line.verdict_label.empty() ? ReportCheck::kUndecided
-                                                   : ReportCheck::kInformational;
+    one.result =
+        line.sign == LineSign::kViolated ? ReportCheck::kViolated
+        : line.sign == LineSign::kHolds  ? ReportCheck::kHolds
+        : line.sign == LineSign::kWarning && !line.verdict_label.empty()
+            ? ReportCheck::kUndecided
+            : ReportCheck::kInformational;
   }
 }
 
 // Summarizes the operations of the load, for a run that has no story to show.
-std::string DescribeOperations(const RunResult& result, const RunReport& report) {
+std::string DescribeOperations(const RunResult& result,
+                               const RunReport& report) {
   const LoadCounts load = CountLoad(result);
-  return absl::StrCat(
-      Plural(report.clients, "client"), " issued ",
-      Plural(load.called(), "operation"), " in ",
-      DurationText(report.load_to_ns), ": ",
-      load.ok() == load.called() ? "all" : CountText(load.ok()), " succeeded.");
+  return absl::StrCat(Plural(report.clients, "client"), " issued ",
+                      Plural(load.called(), "operation"), " in ",
+                      DurationText(report.load_to_ns), ": ",
+                      load.ok() == load.called() ? "all" : CountText(load.ok()),
+                      " succeeded.");
 }
 
 // Returns a note if the record of background work reached its limit, else "".

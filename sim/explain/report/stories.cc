@@ -139,9 +139,12 @@ ReportStep FaultStep(const Ledger& ledger, const RunReport& report,
   const LedgerEntry& entry = *ledger.Find(fault.id);
   const FaultTrigger& trigger = entry.fault.trigger;
   // The messages that a link has delayed arrive after its fault has ended.
-  const bool delays = entry.fault.kind == FaultKind::kLink && entry.effect.lingered_for > 0;
+  const bool delays =
+      entry.fault.kind == FaultKind::kLink && entry.effect.lingered_for > 0;
   const std::string until =
-      delays ? ", delays until " + reports::TimestampText(fault.to_ns + entry.effect.lingered_for)
+      delays
+          ? ", delays until " +
+                reports::TimestampText(fault.to_ns + entry.effect.lingered_for)
       : fault.to_ns > fault.from_ns && !entry.fired_in_boot
           ? ", until " + reports::TimestampText(fault.to_ns)
           : "";

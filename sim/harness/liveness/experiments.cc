@@ -94,7 +94,12 @@ bool NeedsOutageExperiments(const RunResult& result) {
 void TestOutages(const ControlPlan& control, const RerunInputs& inputs,
                  RunResult* result) {
   const Scenario& scenario = inputs.scenario;
-  if (TraitsOf(scenario).white_box) {
+  const char* const trial = getenv("WR_TRIAL");
+  if (trial && trial[0] == '1' && !TraitsOf(scenario).white_box) {
+    if (scenario.run.ending == Ending::kFull &&
+        !HasFailingOutage(scenario, *result) && FindStuckOutage(inputs, result))
+      return;
+  } else if (TraitsOf(scenario).white_box || (trial && trial[0] == '2')) {
     if (FindStuckOutage(inputs, result)) return;
   } else if (scenario.run.ending == Ending::kFull &&
              !HasFailingOutage(scenario, *result)) {
@@ -121,7 +126,6 @@ bool DependsOnActiveFaults(Waiver waiver) {
                                  Waiver::kOldNodes,    Waiver::kFaultsGoOn};
   return absl::c_linear_search(kWaivers, waiver);
 }
-
 
 absl::StatusOr<RunResult> Run(const Scenario& scenario,
                               const RunOptions& options) {

@@ -1,6 +1,7 @@
-// Reruns that confirm or refute the suspicions of a run. Runs are deterministic,
-// so a rerun differs from the original only in what it changes. Each one adds a
-// result to the RunResult, and outage_facts.h decides what the results mean.
+// Reruns that confirm or refute the suspicions of a run. Runs are
+// deterministic, so a rerun differs from the original only in what it changes.
+// Each one adds a result to the RunResult, and outage_facts.h decides what the
+// results mean.
 //
 //   fair_world.h   Does the outage continue in a fair world? Only for systems
 //                  that know which nodes they need.

@@ -93,7 +93,6 @@ std::vector<Intervention> InterventionsFor(const Suspicion& outage,
   return all;
 }
 
-
 void TestWaiver(const RerunInputs& inputs, RunResult* result) {
   TestedOutage* const tested = OutageToTest(&result->liveness.outages);
   if (tested == nullptr) return;

@@ -76,7 +76,6 @@ std::vector<std::string> FaultsThatWaive(const Halt& halt,
   return ids;
 }
 
-
 void TestWaivedHalts(const RerunInputs& inputs, RunResult* result) {
   const Scenario& scenario = inputs.scenario;
   std::map<std::vector<std::string>, std::vector<Halt*>> by_faults;

@@ -318,7 +318,8 @@ bool Liveness::LastedToTheEnd(const Interval& time) const {
   });
 }
 
-std::vector<Suspicion> Liveness::OutagesOf(const Stream& stream, const StreamCalls& calls) {
+std::vector<Suspicion> Liveness::OutagesOf(const Stream& stream,
+                                           const StreamCalls& calls) {
   const std::vector<ServicePeriod>& periods = periods_.all();
   const Interval all{0, now()};
   std::vector<Suspicion> outages;

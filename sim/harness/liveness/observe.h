@@ -43,7 +43,7 @@ class Liveness {
   // Stops the clients, and finds the outages. Later calls do nothing.
   void StopClients();
 
-  private:
+ private:
   Nanos now() const { return testbed_.world.scenario_now(); }
   void BeginStage();
   void RestartNodes();
@@ -66,7 +66,7 @@ class Liveness {
   void NoteUnservedStreams();
   bool LastedToTheEnd(const reports::Interval& time) const;
   std::vector<Suspicion> OutagesOf(const Stream& stream,
- const StreamCalls& calls);
+                                   const StreamCalls& calls);
   void FindOutages();
   void FindDegradedService();
 

@@ -224,8 +224,8 @@ bool SuccessRate::LooksRecovered(const CallsByStream& calls,
          });
 }
 
-std::vector<Suspicion> SuccessRate::SuspectedOutages(const CallsByStream& calls,
-                                                  const Interval& time) const {
+std::vector<Suspicion> SuccessRate::SuspectedOutages(
+    const CallsByStream& calls, const Interval& time) const {
   std::vector<Suspicion> suspects;
   Nanos silence = time.length();
   for (const auto& [stream, its_calls] : calls) {
@@ -313,8 +313,7 @@ bool IsBasedOnFewOutages(const Suspicion& suspect, const Tally& control) {
   const Tally& ours = suspect.calls;
   if (suspect.kind != Suspicion::Kind::kSlow) {
     return !IsMostlyDown(ours, suspect.failure_streaks) &&
-           !HasSignificantOutages(ours, suspect.failure_streaks,
-                                  control);
+           !HasSignificantOutages(ours, suspect.failure_streaks, control);
   }
   // The throughput must also be too low outside the longest outage.
   const Nanos length = suspect.time.length();

@@ -7,10 +7,10 @@
 #define WR_SIM_HARNESS_LIVENESS_SUCCESS_RATE_H_
 
 #include <map>
-#include <string>
-#include <vector>
 #include <optional>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "sim/harness/stream_calls.h"
 #include "sim/scenario/load_curve.h"
@@ -29,9 +29,10 @@ class SuccessRate {
   // time since the last fault.
   bool LooksRecovered(const CallsByStream& calls,
                       const reports::Interval& calm) const;
-  // The streams that did worse in `time` than expected, which the control run has yet to confirm.
+  // The streams that did worse in `time` than expected, which the control run
+  // has yet to confirm.
   std::vector<Suspicion> SuspectedOutages(const CallsByStream& calls,
-                                       const reports::Interval& time) const;
+                                          const reports::Interval& time) const;
 
  private:
   bool StreamLooksRecovered(const Stream& stream, const StreamCalls& calls,

@@ -327,7 +327,9 @@ void AddDesignSettings(const DocValue& table, const std::string& prefix,
 void DesignsCodec::Read(const DocValue& value, const Field& field,
                         std::vector<MatrixSpec::Design>* out,
                         DiagnosticLog* log) {
-  const auto is_table = [](const DocEntry& one) { return one.value.is_table(); };
+  const auto is_table = [](const DocEntry& one) {
+    return one.value.is_table();
+  };
   if (!value.is_table() || !absl::c_all_of(value.entries, is_table)) {
     ReportWrongType(value, field, "a table of tables",
                     "write { raft = { replication.model = \"raft\" } }", log);

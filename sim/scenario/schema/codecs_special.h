@@ -122,6 +122,8 @@ struct OptionalTextCodec : TextCodec {
 using Settings = std::vector<std::pair<std::string, std::string>>;
 WR_CODEC(AxesCodec, std::vector<MatrixSpec::Axis>, "table of value lists",
          false);
+WR_CODEC(DesignsCodec, std::vector<MatrixSpec::Design>, "table of tables",
+         false);
 WR_CODEC(BaselineCodec, Settings, "table of values", false);
 
 #undef WR_CODEC

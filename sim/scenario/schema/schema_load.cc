@@ -413,7 +413,8 @@ const Table& FoundByTable() {
   using S = FoundBy;
   static const Table kTable = Section<S>(
       "How the failure was found, for `wringer verify`.",
-      {Value<FlagCodec, &S::fuzzed>("fuzzed", "true if its faults were generated"),
+      {Value<FlagCodec, &S::fuzzed>("fuzzed",
+                                    "true if its faults were generated"),
        Value<FlagCodec, &S::beyond>("beyond", "true with `--beyond`"),
        Value<TextCodec, &S::feature>("feature", "the value of `--feature`"),
        Value<TextListCodec, &S::settings>("settings", "the values of `--set`",
@@ -442,7 +443,8 @@ const Table& RegressionTable() {
            "them, their sweeps run it first",
            "[\"first.toml\"]"),
        Value<Count64, &S::runs>("runs", "runs of the sweep that found the bug"),
-       Value<Count64, &S::failed_runs>("failed_runs", "how many of them showed it"),
+       Value<Count64, &S::failed_runs>("failed_runs",
+                                       "how many of them showed it"),
        SubTable<&S::found_by>("found_by", FoundByTable)});
   return kTable;
 }
@@ -514,7 +516,9 @@ const Table& MatrixTable() {
                                   "keys to vary, each with a list of values",
                                   "{ \"wal.sync\" = [\"every\", \"group\"] }"),
        Value<DesignsCodec, &S::designs>(
-           "designs", "named groups of settings, which are the values of the axis `design`",
+           "designs",
+           "named groups of settings, which are the values of the axis "
+           "`design`",
            "{ raft = { \"replication.model\" = \"raft\" } }"),
        Value<Count64, &S::seeds>("seeds", "number of seeds per combination")
            .Between(1, 1'000'000),

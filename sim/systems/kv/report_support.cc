@@ -1,5 +1,6 @@
 #include "sim/systems/kv/report_support.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/describe.h"
 #include "reports/report/format_numbers.h"
@@ -7,7 +8,6 @@
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/scenario/synced_store.h"
 #include "sim/verdict/safety_rules.h"
-#include "absl/algorithm/container.h"
 
 namespace wringer::sim {
 namespace {

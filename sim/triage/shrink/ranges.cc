@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "engine/settings/units.h"
 #include "sim/harness/system/system.h"
 #include "sim/scenario/names.h"
-#include "absl/strings/str_join.h"
 
 namespace wringer::sim {
 namespace {
@@ -44,8 +44,7 @@ TimeRange ProbeTimeRange(const Scenario& scenario, Nanos at,
   std::size_t last = place;
   while (first > 0 && failing[first - 1]) --first;
   while (last + 1 < moments.size() && failing[last + 1]) ++last;
-  return {.first = moments[first],
-          .last = moments[last]};
+  return {.first = moments[first], .last = moments[last]};
 }
 
 void ProbeValues(const Scenario& scenario, VariantRunner* runner,

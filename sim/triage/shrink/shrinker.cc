@@ -238,7 +238,8 @@ void Shrinker::ShrinkLength() {
       proposals.push_back(with_length(length));
   }
   AdoptFirstFailing(proposals);
-  if (options_.is_liveness_failure || options_.keeps.IsWritten("run.settle")) return;
+  if (options_.is_liveness_failure || options_.keeps.IsWritten("run.settle"))
+    return;
   proposals.clear();
   for (const Nanos settle : {200, 500, 1000, 2000, 4000}) {
     if (settle * kMillisecond >= best_.run.settle) break;
@@ -254,7 +255,8 @@ void Shrinker::ShrinkLength() {
 
 void Shrinker::ShrinkNodes() {
   if (!SystemOf(best_).HasKey("cluster.nodes") || options_.keeps.has_file() ||
- options_.keeps.IsWritten("cluster.nodes")) return;
+      options_.keeps.IsWritten("cluster.nodes"))
+    return;
   AdoptWhileFailing([this] {
     std::vector<Scenario> proposals;
     for (std::uint32_t n = best_.cluster.nodes; n > 0; --n) {
@@ -283,8 +285,10 @@ void Shrinker::ShrinkSettings() {
   std::vector<Scenario> bare;
   for (const bool final_reads : {false, true}) {
     Scenario next = best_;
-    if (!options_.keeps.IsWritten("workload.preload")) next.workload.preload = false;
-    if (!options_.keeps.IsWritten("workload.final_reads")) next.workload.final_reads = final_reads;
+    if (!options_.keeps.IsWritten("workload.preload"))
+      next.workload.preload = false;
+    if (!options_.keeps.IsWritten("workload.final_reads"))
+      next.workload.final_reads = final_reads;
     if (next != best_) bare.push_back(std::move(next));
   }
   AdoptFirstFailing(bare);
@@ -440,7 +444,8 @@ void Shrinker::RunRound() {
   };
   RunPass("faults", faults, [this] {
     ShrinkFaults();
-    if (best_.mutants.size() > 1 && !options_.keeps.IsWritten("mutants")) Minimise(best_.mutants.size(), WithMutants);
+    if (best_.mutants.size() > 1 && !options_.keeps.IsWritten("mutants"))
+      Minimise(best_.mutants.size(), WithMutants);
   });
   if (options_.faults_only) {
     return RunPass("faults", faults, [this] { WeakenFaults(); });
@@ -477,7 +482,8 @@ ShrinkResult Shrinker::Run(const Scenario& scenario) {
   if (!first || !first->can_replace_original) return result;
   result.reproduced = true;
   max_events_ = 2 * first->events;
-  if (!options_.keeps.has_file()) AdoptFirstFailing({WithoutUnusedOptions(best_)});
+  if (!options_.keeps.has_file())
+    AdoptFirstFailing({WithoutUnusedOptions(best_)});
   const std::vector<ChangedSetting> settings = ChangedSettings(best_);
   for (int round = 0; round < kMaxRounds && !runner_->stopped(); ++round) {
     const Scenario before = best_;

@@ -34,10 +34,10 @@ class InterventionsTest : public testing::Test {
 
   Ledger ledger_;
   Suspicion outage_{.stream = {},
-                 .time = {10 * kSecond, 30 * kSecond},
-                 .calls = {0, 100},
-                 .recovery_time = 4 * kSecond,
-                 .waiver = Waiver::kNoMajority};
+                    .time = {10 * kSecond, 30 * kSecond},
+                    .calls = {0, 100},
+                    .recovery_time = 4 * kSecond,
+                    .waiver = Waiver::kNoMajority};
 };
 
 TEST_F(InterventionsTest, OutageWithOneSevereFaultNeedsNoRerun) {

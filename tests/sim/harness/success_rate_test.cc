@@ -41,8 +41,10 @@ int Failures(Behavior before, Behavior after, std::uint32_t nodes = 3) {
     const SuccessRate rate(run, kFault, 10 * kSecond, kSteady, true);
     bool worse = false;
     for (const Suspicion& suspect : rate.SuspectedOutages(run, kJudged)) {
-      const auto [result, usual] = CompareWithControl(suspect, control, kJudged.to_ns, nodes);
-      worse |= result == ControlComparison::Result::kWorse && !IsBasedOnFewOutages(suspect, usual);
+      const auto [result, usual] =
+          CompareWithControl(suspect, control, kJudged.to_ns, nodes);
+      worse |= result == ControlComparison::Result::kWorse &&
+               !IsBasedOnFewOutages(suspect, usual);
     }
     failures += worse;
   }
@@ -107,7 +109,9 @@ TEST(SuccessRate, ErrorBurstAlsoSeenWithoutFaultsPasses) {
           .SuspectedOutages(run, end);
   ASSERT_FALSE(suspects.empty());
   const auto fails = [&](reports::Interval episode, Ppm failures) {
-    return CompareWithControl(suspects[0], WithEpisode(episode, failures), kJudged.to_ns, 3).result == ControlComparison::Result::kWorse;
+    return CompareWithControl(suspects[0], WithEpisode(episode, failures),
+                              kJudged.to_ns, 3)
+               .result == ControlComparison::Result::kWorse;
   };
   EXPECT_FALSE(fails({6 * kSecond, 12 * kSecond}, 50'000));
   EXPECT_TRUE(fails({0, 5 * kSecond}, 50'000)) << "only a slow warm-up";
@@ -135,7 +139,8 @@ TEST(SuccessRate, FailuresWithinOneOutageCountAsOneSample) {
     bool worse = false;
     bool often = false;
     for (const Suspicion& suspect : suspects) {
-      const auto [result, usual] = CompareWithControl(suspect, Generate(1, {}, {}), kJudged.to_ns, 3);
+      const auto [result, usual] =
+          CompareWithControl(suspect, Generate(1, {}, {}), kJudged.to_ns, 3);
       if (result == ControlComparison::Result::kNormal) continue;
       worse = true;
       often |= !IsBasedOnFewOutages(suspect, usual);
@@ -175,7 +180,9 @@ TEST(SuccessRate, OneBriefOutageDoesNotMarkANodeAsDegraded) {
   const auto is_worse = [](std::uint64_t runs, std::uint64_t length) {
     NodeSample sample = SampleWith(kMillisecond, runs * length);
     for (std::uint64_t i = 0; i < runs; ++i) sample.failure_streaks.Add(length);
-    return DegradationOf(std::vector{sample}, std::vector{SampleWith(kMillisecond)}, 0).has_value();
+    return DegradationOf(std::vector{sample},
+                         std::vector{SampleWith(kMillisecond)}, 0)
+        .has_value();
   };
   EXPECT_FALSE(is_worse(1, 20));
   EXPECT_TRUE(is_worse(20, 1));
@@ -194,7 +201,9 @@ TEST(SuccessRate, EveryFailingLatencyIsFlaggedAsSuspicious) {
   for (Nanos usual = kMicrosecond; usual < kSecond; usual *= 3) {
     for (Nanos latency = usual; latency < 60 * kSecond; latency *= 2) {
       const NodeSample sample = SampleWith(latency);
-      if (!DegradationOf(std::vector{sample}, std::vector{SampleWith(usual)}, 0)) continue;
+      if (!DegradationOf(std::vector{sample}, std::vector{SampleWith(usual)},
+                         0))
+        continue;
       // Even if the fastest call took twice the control run's median.
       EXPECT_TRUE(IsSuspectSample(sample, 2 * usual))
           << usual << " " << latency;

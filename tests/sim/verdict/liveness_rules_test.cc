@@ -28,13 +28,15 @@ class LivenessRulesTest : public testing::Test {
   }
 
   void AddOutage(bool open, std::optional<Waiver> waiver = {}) {
-    TestedOutage& outage = facts_.outages.emplace_back(Suspicion{.stream = {},
-                              .time = {10 * kSecond, 20 * kSecond},
-                              .calls = {0, 100},
-                              .waiver = waiver,
-                              .lasted_to_end = open});
+    TestedOutage& outage = facts_.outages.emplace_back(
+        Suspicion{.stream = {},
+                  .time = {10 * kSecond, 20 * kSecond},
+                  .calls = {0, 100},
+                  .waiver = waiver,
+                  .lasted_to_end = open});
     // One that lasts ends in a fair world, and any other one is stuck there.
-    if (!waiver) outage.fair = FairRerun{open ? FairRerun::kServed : FairRerun::kStuck};
+    if (!waiver)
+      outage.fair = FairRerun{open ? FairRerun::kServed : FairRerun::kStuck};
   }
 
   void AddFault(FaultKind kind, NodeId node, Nanos at) {

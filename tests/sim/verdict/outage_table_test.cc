@@ -1,5 +1,8 @@
-#include <bit>
+#include "sim/scenario/rules/outage_table.h"
+
 #include <gtest/gtest.h>
+
+#include <bit>
 #include <set>
 #include <string>
 #include <vector>
@@ -7,7 +10,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sim/scenario/rules/outage_table.h"
 #include "tests/sim/scenario/testing.h"
 
 namespace wringer::sim {
@@ -80,7 +82,8 @@ TEST(OutageTable, ReferencePrintsIt) {
     std::vector<Slice> parts;
     for (unsigned bit = 1; bit < kOutageCases; bit <<= 1) {
       if (((row.present | row.absent) & bit) == 0) continue;
-      parts.push_back(OutageFactText(OutageFact(bit), (row.present & bit) != 0));
+      parts.push_back(
+          OutageFactText(OutageFact(bit), (row.present & bit) != 0));
       ASSERT_FALSE(parts.back().empty()) << bit;
     }
     std::string when = parts.empty() ? "otherwise" : absl::StrJoin(parts, "; ");

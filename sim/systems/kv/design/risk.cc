@@ -141,6 +141,44 @@ Risk RiskOf(const Scenario& scenario) {
   return risk;
 }
 
+std::vector<Rule> GuaranteedRules(const Scenario& scenario) {
+  constexpr std::uint32_t kOrdinary =
+      (kFailoverFaultClasses & ~BitOf(FaultClass::kDiskDamage)) |
+      BitOf(FaultClass::kNone) | Risk::kNoQuorumOverlap;
+  const Risk risk = RiskOf(scenario);
+  const WorkloadSpec& workload = scenario.workload;
+  const txn::Isolation isolation = workload.levels.isolation;
+  const bool durable = (risk.data_loss_causes & kOrdinary) == 0;
+  const bool linear = durable && (risk.stale_read_causes & kOrdinary) == 0;
+  const std::uint8_t allowed =
+      AllowedViolations(scenario, {FaultKind::kCrash, FaultKind::kPowerLoss,
+                                   FaultKind::kPartition, FaultKind::kPause});
+  const bool sessions =
+      linear ||
+      (durable && (allowed & kLin) == 0 && DesignOf(scenario).facts().has_log &&
+       workload.levels.read.kind == ReadLevelSpec::Kind::kSession);
+  const std::pair<Rule, bool> rules[] = {
+      {Rule::kPhantoms, true},
+      {Rule::kConvergence, (allowed & kConv) == 0},
+      {Rule::kLostAcks, durable},
+      {Rule::kAtMostOnce, durable && DesignOf(scenario).facts().has_log},
+      {Rule::kLinearizable, linear},
+      {Rule::kReadYourWrites, sessions},
+      {Rule::kMonotonicReads, sessions},
+      {Rule::kMonotonicWrites, linear},
+      {Rule::kWritesFollowReads, linear},
+      {Rule::kScans, linear},
+      {Rule::kTransactions,
+       linear && isolation == txn::Isolation::kSerializable},
+      {Rule::kSums, linear && isolation != txn::Isolation::kReadCommitted},
+      {Rule::kFencing, linear && workload.fencing}};
+  std::vector<Rule> guaranteed;
+  for (const auto& [rule, holds] : rules) {
+    if (holds) guaranteed.push_back(rule);
+  }
+  return guaranteed;
+}
+
 std::vector<Risk> RisksOf(const std::vector<Scenario>& designs) {
   std::vector<Risk> risks;
   Risk shared{.data_loss_causes = ~0u,

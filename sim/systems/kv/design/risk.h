@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "sim/scenario/names.h"
+#include "sim/scenario/rules/rules.h"
 #include "sim/scenario/scenario.h"
 #include "sim/systems/kv/design/expectation.h"
 
@@ -46,6 +47,10 @@ std::vector<Risk> RisksOf(const std::vector<Scenario>& designs);
 // "may lose acknowledged writes after a power loss or the loss of a disk".
 // Empty if there is no risk.
 std::string RiskText(const Risk& risk);
+
+// The checks that the design must pass under crashes, power losses, and faults
+// of the network and the clocks. It may pass others too, but by chance.
+std::vector<Rule> GuaranteedRules(const Scenario& scenario);
 
 }  // namespace wringer::sim
 
