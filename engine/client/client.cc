@@ -322,7 +322,8 @@ void Client::Launch(QueuedOperation&& queued, Nanos pause) {
       request.operation.node != kNoNode
           ? request.operation.node
           : router_.FirstTarget(request.operation, env_->clock->Monotonic());
-  request.search = router_.BeginSearch(request.operation, request.target);
+  request.search.ring_position = request.target;
+  SendDueProbes(request.operation);
   if (pause == 0) return StartAttempt(seq, request);
   request.in_backoff = true;
   RearmTimer(seq, request, pause);
@@ -408,21 +409,12 @@ void Client::Transmit(RequestSeq seq, PendingRequest& request, Nanos wait) {
   request_.attempt = request.attempts;
   request_.boot_id = request.target_boot =
       BootOf(request.target, operation.kind);
-  body_.clear();
-  wire::EncodeRequest(request_, &body_);
   // If the request will not be sent again, the client waits to the end.
   const bool last = !MaySendAgain(request) && HasAttemptsLeft(request);
   const Nanos timeout = std::max<Nanos>(1, last ? TimeLeft(request) : wait);
   const bool timed = operation.may_wait_for_locks ||
                      (options_.overload_protection && MayBeShed(operation));
-  std::string frame = env_->bus->AcquireBuffer();
-  wire::EncodeFrame({.kind = wire::FrameKind::kClientRequest,
-                     .cluster = options_.cluster,
-                     .incarnation = options_.incarnation,
-                     .group = options_.group,
-                     .timeout = timed ? timeout : 0},
-                    body_, &frame);
-  env_->bus->Send(request.target, std::move(frame));
+  SendRequest(request.target, timed ? timeout : 0);
   const Nanos overdue =
       (operation.may_wait_for_locks ? txn::MaxLockWait(timeout) : 0) +
       ExponentialBackoff(
@@ -433,6 +425,37 @@ void Client::Transmit(RequestSeq seq, PendingRequest& request, Nanos wait) {
                        2 * overdue <= wait;
   RearmTimer(seq, request, repeats ? overdue : wait);
   request.repeat_due = repeats;
+}
+
+void Client::SendRequest(NodeId node, Nanos timeout) {
+  body_.clear();
+  wire::EncodeRequest(request_, &body_);
+  std::string frame = env_->bus->AcquireBuffer();
+  wire::EncodeFrame({.kind = wire::FrameKind::kClientRequest,
+                     .cluster = options_.cluster,
+                     .incarnation = options_.incarnation,
+                     .group = options_.group,
+                     .timeout = timeout},
+                    body_, &frame);
+  env_->bus->Send(node, std::move(frame));
+}
+
+// Each probe has an attempt number of its own, or a node would take it for a
+// duplicate. The number is odd if it seeks the leader.
+void Client::SendDueProbes(const Operation& operation) {
+  for (const Router::Probe& probe :
+       router_.TakeDueProbes(operation, env_->clock->Monotonic())) {
+    request_ = {};
+    request_.command.client = client_id_;
+    request_.command.kind = OpKind::kGet;
+    request_.command.key = operation.key.empty() ? "probe" : operation.key;
+    request_.command.epoch = operation.epoch;
+    request_.read_level = probe.level;
+    request_.token = token_;
+    request_.attempt = 2 * ++probes_sent_ + (probe.seeks_leader ? 1 : 0);
+    SendRequest(probe.node,
+                options_.overload_protection ? options_.attempt_timeout : 0);
+  }
 }
 
 // Wait longer for a large write, because it is slower and each retry would
@@ -512,16 +535,15 @@ void Client::OnTimer(std::uint64_t cookie) {
   if (it == pending_.end()) return;
   PendingRequest& request = it->second;
   request.timer = env::TimerId{};
-  if (TimeLeft(request) == 0) {
-    if (!MaySendAgain(request)) {
-      const Nanos now = env_->clock->Monotonic();
-      router_.OnWriteTimedOut(request.target, now - request.sent_at, now);
-    }
-    return GiveUp(it);
+  const Nanos now = env_->clock->Monotonic();
+  if (!request.in_backoff &&
+      now - request.sent_at >= options_.attempt_timeout) {
+    router_.OnNoResponse(request.operation, request.target);
+    SendDueProbes(request.operation);
   }
+  if (TimeLeft(request) == 0) return GiveUp(it);
   // After a pause of the client, the timeout may have passed as well.
-  if (request.repeat_due &&
-      env_->clock->Monotonic() - request.sent_at < options_.attempt_timeout) {
+  if (request.repeat_due && now - request.sent_at < options_.attempt_timeout) {
     return RepeatAttempt(it->first, request);
   }
   if (request.withhold_reason != NodeCondition::kNone)
@@ -533,18 +555,11 @@ void Client::OnTimer(std::uint64_t cookie) {
     return StartAttempt(next->first, next->second);
   }
   // The attempt stays open: it may still be executed.
-  router_.OnAttemptTimeout(request.target, request.sent_at,
-                           env_->clock->Monotonic());
-  if (!HasAttemptsLeft(request))
-    router_.OnLastAttemptTimeout(request.target, env_->clock->Monotonic());
-  if (options_.overload_protection) {
-    budget_.OnTimeout(ServiceAt(request.target, request.operation),
-                      env_->clock->Monotonic());
-  }
+  if (options_.overload_protection)
+    budget_.OnTimeout(ServiceAt(request.target, request.operation), now);
   boot_by_node_.erase(request.target);  // the node may be restarting
-  const NodeId next =
-      router_.NextTarget(request.operation, request.target, kNoNode,
-                         env_->clock->Monotonic(), &request.search);
+  const NodeId next = router_.NextTarget(request.operation, request.target,
+                                         kNoNode, now, &request.search);
   Retry(it, next, /*prompt=*/true);
 }
 
@@ -572,7 +587,8 @@ void Client::OnConnectionBroken(Requests::iterator it, bool expected) {
   if (last && expected) return;
   const Nanos now = env_->clock->Monotonic();
   const NodeId node = request.target;
-  router_.OnAttemptTimeout(node, request.sent_at, now);
+  router_.OnNoResponse(request.operation, node);
+  SendDueProbes(request.operation);
   boot_by_node_.erase(node);
   const NodeId next = router_.NextTarget(request.operation, node, kNoNode, now,
                                          &request.search);
@@ -607,6 +623,8 @@ void Client::OnReply(NodeId from, ClientReply reply) {
   budget_.OnMessageFrom(from);
   if (reply.outcome == Outcome::kWrongBootId)
     boot_by_node_[from] = reply.boot_id;
+  if (reply.seq == RequestSeq{})
+    return router_.OnProbeReply(from, reply.attempt % 2 == 1, reply);
   const auto it = pending_.find(reply.seq);
   if (it == pending_.end() || it->second.client != reply.client) return;
   PendingRequest& request = it->second;
@@ -630,7 +648,7 @@ void Client::OnReply(NodeId from, ClientReply reply) {
   // A node that the caller chose may not be the leader, so its response does
   // not tell which node leads.
   if (request.operation.node == kNoNode) {
-    router_.OnExecutedBy(request.operation, from);
+    router_.OnExecutedBy(request.operation, from, reply.token.version);
   }
   Finish(it, OpOutcome::kOk, from, &reply);
 }
@@ -690,26 +708,23 @@ void Client::RetryAfterRefusal(Requests::iterator it, NodeId from,
   // No other node can do the work of an overloaded leader.
   const bool stays = overloaded && reply.leader_hint == from &&
                      !router_.AnyNodeMayServe(request.operation);
-  const NodeId hint =
-      outcome == Outcome::kNotLeader && reply.leader_hint == kNoNode
-          ? router_.FallbackForRead(request.operation, env_->clock->Monotonic())
-          : reply.leader_hint;
-  const NodeId next =
-      stays ? from
-            : router_.NextTarget(request.operation, from, hint,
-                                 env_->clock->Monotonic(), &request.search);
+  const NodeId hint = reply.leader_hint;
+  const Nanos now = env_->clock->Monotonic();
+  if (!overloaded) {
+    router_.OnRefused(request.operation, from, hint);
+    SendDueProbes(request.operation);
+  }
+  const NodeId next = stays ? from
+                            : router_.NextTarget(request.operation, from, hint,
+                                                 now, &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
-  const bool cannot_serve = outcome == Outcome::kUnavailable ||
-                            (!overloaded && !HasAttemptsLeft(request));
-  if (cannot_serve && router_.AnyNodeMayServe(request.operation)) {
-    router_.OnReadFailed(from, env_->clock->Monotonic());
-  }
-  // The search follows each hint only once, so the attempts stay limited.
-  if (outcome == Outcome::kNotLeader && next == hint &&
-      request.sent_at >= request.failover_until) {
-    ++request.hints_followed;
-  }
+  const bool is_free = outcome == Outcome::kNotLeader ||
+                       (outcome == Outcome::kUnavailable &&
+                        now - request.sent_at < options_.attempt_timeout / 2);
+  // Rule 10 has exempted the attempts before `failover_until` already.
+  request.prompt_refusals +=
+      is_free && request.sent_at >= request.failover_until;
   const bool prompt = !overloaded && next == hint &&
                       ++request.redirects <= options_.immediate_redirects;
   Retry(it, next, prompt);
@@ -770,7 +785,7 @@ bool Client::MaySendAgain(const PendingRequest& request) const {
 
 bool Client::HasAttemptsLeft(const PendingRequest& request) const {
   const std::uint32_t free = request.lock_refusals + request.boot_mismatches +
-                             request.hints_followed + request.repeats +
+                             request.prompt_refusals + request.repeats +
                              request.failover_attempts;
   return std::uint64_t{request.attempts} + request.withheld_attempts <
          std::uint64_t{options_.max_attempts} + free;
@@ -792,7 +807,6 @@ void Client::Retry(Requests::iterator it, NodeId next, bool prompt) {
 
 void Client::GiveUp(Requests::iterator it) {
   const PendingRequest& request = it->second;
-  router_.OnGaveUp(request.operation, request.search);
   const bool harmless =
       wire::IsRead(request.operation.kind) || request.open_attempts.empty();
   Finish(it, harmless ? OpOutcome::kFailed : OpOutcome::kUnknown, kNoNode,

@@ -34,6 +34,8 @@
 // 10. If the connection breaks, the attempt stays open, but the client does not
 //     wait for its timeout. It looks for another node during the rest of that
 //     time, and these attempts do not count toward max_attempts.
+// 11. Neither does a prompt refusal of a node that cannot serve, such as a
+//     follower. The deadline limits those. router.h chooses the next node.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence
@@ -104,12 +106,11 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
     std::uint32_t target_boot = 0;    // boot number in the latest attempt
     // Attempts that were refused with kWrongBootId.
     std::uint32_t boot_mismatches = 0;
-    NodeId target;      // node of the latest attempt
-    Nanos sent_at = 0;  // when it was sent
-    // Attempts that followed a hint to the leader.
-    std::uint32_t hints_followed = 0;
-    std::uint32_t repeats = 0;  // attempts before a timeout (rule 8)
-    bool repeat_due = false;    // the timer is set for a repeat
+    NodeId target;                      // node of the latest attempt
+    Nanos sent_at = 0;                  // when it was sent
+    std::uint32_t prompt_refusals = 0;  // rule 11
+    std::uint32_t repeats = 0;          // attempts before a timeout (rule 8)
+    bool repeat_due = false;            // the timer is set for a repeat
     // Rule 10: when the broken attempt would have timed out (0: none broke),
     // and the attempts that were sent before then.
     Nanos failover_until = 0;
@@ -165,6 +166,9 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   // Sends an attempt that ends after `wait`, and sets the timer.
   void Transmit(RequestSeq seq, PendingRequest& request, Nanos wait);
   void RepeatAttempt(RequestSeq seq, PendingRequest& request);
+  // A probe has the sequence number 0. It uses the key of `operation`.
+  void SendDueProbes(const Operation& operation);
+  void SendRequest(NodeId node, Nanos timeout);  // sends `request_`
   void OnWithheldAttemptEnd(Requests::iterator it);
   // How long to wait for the response to the next attempt.
   Nanos AttemptTimeout(const PendingRequest& request) const;
@@ -210,6 +214,7 @@ class Client final : public env::MessageReceiver, private env::TimerTarget {
   RandomStream backoff_random_;
   Router router_;
   RetryBudget budget_;
+  std::uint32_t probes_sent_ = 0;
   Nanos write_latency_ = 0;  // a moving average; 0: unknown
 
   ClientId client_id_;

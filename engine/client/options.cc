@@ -14,11 +14,6 @@ absl::Status Validate(const ClientOptions& options) {
   if (options.backoff_max < options.backoff_min) {
     return bad("client: backoff_max < backoff_min");
   }
-  if (options.node_backoff_min <= 0)
-    return bad("client: node_backoff_min <= 0");
-  if (options.node_backoff_max < options.node_backoff_min) {
-    return bad("client: node_backoff_max < node_backoff_min");
-  }
   if (options.max_outstanding == 0) return bad("client: max_outstanding is 0");
   return absl::OkStatus();
 }

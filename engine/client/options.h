@@ -34,8 +34,7 @@ struct ClientOptions {
   NodeId home_node;  // for kHomeNode; 0: chosen by the client's own id
   ReadRouting read_routing = ReadRouting::kLeader;
   // For leaderless models, in which any node coordinates. The client sends all
-  // operations to its home node, and to others for a while after that node
-  // failed.
+  // operations to its home node, and to others while that one is unusable.
   bool leaderless = false;
   wire::LeaseReader lease_reader = wire::LeaseReader::kLeader;
   // Whether the model keeps sessions. If not, a write that may have been
@@ -67,17 +66,13 @@ struct ClientOptions {
 
   Nanos attempt_timeout = 300 * kMillisecond;
   Nanos deadline = 3 * kSecond;  // of an operation, including all its attempts
-  // Waits for a lock and redirects to the leader do not count.
+  // Waits for a lock and prompt refusals do not count (rule 11 in client.h).
   std::uint32_t max_attempts = 100;
   // The pause before the n-th retry is random in [b / 4, b], where b =
   // min(backoff_max, backoff_min << (n - 1)). There is no pause after a
   // timeout.
   Nanos backoff_min = 5 * kMillisecond;
   Nanos backoff_max = 200 * kMillisecond;
-  // How long a node that failed is avoided if others can answer too: first
-  // node_backoff_min, then twice as long each time, up to node_backoff_max.
-  Nanos node_backoff_min = 1 * kSecond;
-  Nanos node_backoff_max = 30 * kSecond;
   // How many redirects of one request are followed immediately. Later ones wait
   // like any retry.
   std::uint32_t immediate_redirects = 3;

@@ -8,15 +8,20 @@
 
 namespace wringer::client {
 
+using wire::Outcome;
 using wire::ReadLevelKind;
+
+namespace {
+
+constexpr Nanos kProbeInterval = 100 * kMillisecond;
+
+}  // namespace
 
 Router::Router(const ClientOptions& options, NodeId self, RandomStream draws)
     : options_(options), random_(draws) {
   const std::size_t n = options.nodes.size();
   WR_CHECK(n > 0);
-  leader_ = options.nodes[random_.Below(n)];
-  lease_reader_ = leader_;
-  read_leaders_.fill(leader_);
+  lease_reader_ = leader_ = options.nodes[random_.Below(n)];
   home_node_ = IsKnownNode(options.home_node) ? options.home_node
                                               : options.nodes[self.value() % n];
 }
@@ -44,54 +49,36 @@ bool Router::AnyNodeMayServe(const Operation& operation) const {
   return false;
 }
 
-NodeId& Router::PreferredNode(const Operation& operation) {
-  if (AnyNodeMayServe(operation)) return home_node_;
-  if (!wire::IsRead(operation.kind)) return leader_;
-  const ReadLevelKind level = operation.read_level.kind;
-  const bool at_reader =
-      options_.lease_reader == wire::LeaseReader::kOneReplica &&
-      level == ReadLevelKind::kLease;
-  return at_reader ? lease_reader_
-                   : read_leaders_.at(std::to_underlying(level));
+bool Router::GoesToLeaseReader(const Operation& operation) const {
+  return options_.lease_reader == wire::LeaseReader::kOneReplica &&
+         wire::IsRead(operation.kind) &&
+         operation.read_level.kind == ReadLevelKind::kLease;
 }
 
-void Router::Prefer(const Operation& operation, NodeId node) {
-  NodeId& preferred = PreferredNode(operation);
-  if (&preferred == &lease_reader_) {
-    lease_reader_ = node;
-  } else if (&preferred != &home_node_) {
-    leader_ = node;
-    read_leaders_.fill(node);
-  }
+// ---- choosing a node ----
+
+bool Router::IsSilent(NodeId node) const {
+  const auto health = health_.find(node);
+  return health != health_.end() && health->second.silent;
 }
 
-NodeId Router::FirstTarget(const Operation& operation, Nanos now) {
-  if (!AnyNodeMayServe(operation)) return PreferredNode(operation);
-  if (options_.read_routing == ReadRouting::kRandomNode &&
-      wire::IsRead(operation.kind)) {
-    return FirstUsableNode(options_.nodes[random_.Below(options_.nodes.size())],
-                           now);
-  }
-  return FirstUsableNode(home_node_, now);
+// A probe is overdue before an attempt would be, so no operation is spent.
+bool Router::Responds(NodeId node, Nanos now) const {
+  const auto health = health_.find(node);
+  if (health == health_.end()) return true;
+  return !health->second.silent &&
+         now - health->second.probed_at.value_or(now) <=
+             options_.attempt_timeout / 2;
 }
 
-Router::NodeSearch Router::BeginSearch(const Operation& operation,
-                                       NodeId first) const {
-  const bool continues = !abandoned_search_.followed_hints.empty() &&
-                         abandoned_search_.followed_hints.back() == first &&
-                         !AnyNodeMayServe(operation);
-  NodeSearch search = abandoned_search_;
-  if (continues) return search;
-  search.ring_position = first;
-  search.followed_hints.clear();
-  return search;
+bool Router::IsUsable(const Operation& operation, NodeId node,
+                      Nanos now) const {
+  const auto health = health_.find(node);
+  return health == health_.end() ||
+         (Responds(node, now) &&
+          !(health->second.refuses && AnyNodeMayServe(operation)));
 }
 
-void Router::OnGaveUp(const Operation& operation, const NodeSearch& search) {
-  if (!AnyNodeMayServe(operation)) abandoned_search_ = search;
-}
-
-// The node after `node` in the ring of all nodes.
 NodeId Router::NextInRing(NodeId node) const {
   const auto& nodes = options_.nodes;
   const auto it = std::find(nodes.begin(), nodes.end(), node);
@@ -99,126 +86,162 @@ NodeId Router::NextInRing(NodeId node) const {
   return *(it + 1);
 }
 
-void Router::AvoidNode(NodeId node, Nanos now) {
-  if (IsAvoided(node, now)) return;  // count simultaneous failures once
-  AvoidedNode& avoided = avoided_nodes_[node];
-  avoided.backoff = avoided.backoff == 0 ? options_.node_backoff_min
-                                         : std::min(2 * avoided.backoff,
-                                                    options_.node_backoff_max);
-  avoided.until = now + avoided.backoff;
-}
-
-bool Router::IsAvoided(NodeId node, Nanos now) const {
-  const auto it = avoided_nodes_.find(node);
-  return it != avoided_nodes_.end() && now < it->second.until;
-}
-
-NodeId Router::FirstUsableNode(NodeId node, Nanos now) const {
-  NodeId open = node;
-  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
-    if (!IsAvoided(open, now)) return open;
-    open = NextInRing(open);
+NodeId Router::FirstUsableNode(const Operation& operation, NodeId node,
+                               Nanos now) const {
+  NodeId responsive = kNoNode;
+  NodeId next = node;
+  for (std::size_t i = 0; i <= options_.nodes.size(); ++i) {
+    if (IsUsable(operation, next, now)) return next;
+    if (responsive == kNoNode && Responds(next, now)) responsive = next;
+    next = NextInRing(next);
   }
-  for (std::size_t i = 0; i < options_.nodes.size(); ++i) {
-    if (!IsSilent(open)) return open;
-    open = NextInRing(open);
-  }
-  return node;
+  if (IsUsable(operation, leader_, now)) return leader_;
+  return responsive != kNoNode ? responsive : node;
 }
 
-NodeId Router::FallbackForRead(const Operation& operation, Nanos now) const {
-  const bool usable = !options_.leaderless && AnyNodeMayServe(operation) &&
-                      !IsAvoided(leader_, now);
-  return usable ? leader_ : kNoNode;
+NodeId Router::FirstTarget(const Operation& operation, Nanos now) {
+  if (!AnyNodeMayServe(operation)) {
+    const NodeId guess = GoesToLeaseReader(operation) ? lease_reader_ : leader_;
+    doubts_leader_ |= !Responds(guess, now);
+    return FirstUsableNode(operation, guess, now);
+  }
+  const bool random = options_.read_routing == ReadRouting::kRandomNode &&
+                      wire::IsRead(operation.kind);
+  return FirstUsableNode(
+      operation,
+      random ? options_.nodes[random_.Below(options_.nodes.size())]
+             : home_node_,
+      now);
 }
 
 NodeId Router::NextTarget(const Operation& operation, NodeId failed,
-                          NodeId hint, Nanos now, NodeSearch* search) {
-  // A search for the leader avoids no node, because any of them may lead.
-  const bool avoids = AnyNodeMayServe(operation);
-  if (options_.leaderless || (avoids && silent_nodes_.contains(failed)))
-    AvoidNode(failed, now);
-  NodeId& preferred = PreferredNode(operation);
-  // Another operation may have found a better node in the meantime: use it.
-  if (preferred != failed && hint == kNoNode &&
-      !silent_nodes_.contains(preferred) &&
-      !(avoids && IsAvoided(preferred, now))) {
-    return preferred;
+                          NodeId hint, Nanos now, NodeSearch* search) const {
+  // A claim is better than a hint. A hint may name a new member of the group,
+  // which is not in the ring.
+  const bool has_claim = leader_term_ > 0 && !AnyNodeMayServe(operation) &&
+                         !GoesToLeaseReader(operation);
+  for (const NodeId node : {has_claim ? leader_ : kNoNode, hint}) {
+    if (node == kNoNode || node == failed || !IsUsable(operation, node, now) ||
+        absl::c_linear_search(search->followed_hints, node))
+      continue;
+    search->followed_hints.push_back(node);
+    return node;
   }
-  // Do not require IsKnownNode(hint), because the leader may be a new member of
-  // the group.
-  const auto silence = silent_nodes_.find(hint);
-  const bool seems_dead =
-      silence != silent_nodes_.end() && silence->second.timed_out_again;
-  const bool believable = hint != kNoNode && hint != failed && !seems_dead &&
-                          !absl::c_linear_search(search->followed_hints, hint);
-  if (believable) {
-    search->followed_hints.push_back(hint);
-    Prefer(operation, hint);
+  search->followed_hints.clear();
+  search->ring_position =
+      FirstUsableNode(operation, NextInRing(search->ring_position), now);
+  return search->ring_position;
+}
+
+// ---- learning ----
+
+void Router::NoteFailure(const Operation& operation) {
+  (AnyNodeMayServe(operation) ? doubts_replicas_ : doubts_leader_) = true;
+}
+
+void Router::NoteLeaderClaim(NodeId node, std::uint64_t term) {
+  if (term + 1 < leader_term_) return;
+  leader_ = node;
+  leader_term_ = term + 1;
+}
+
+void Router::NoteLeaderHint(NodeId from, NodeId hint) {
+  if (from == leader_) leader_term_ = 0;
+  if (leader_term_ == 0 && hint != kNoNode) leader_ = hint;
+}
+
+void Router::OnNoResponse(const Operation& operation, NodeId node) {
+  health_[node].silent = true;
+  NoteFailure(operation);
+}
+
+void Router::OnRefused(const Operation& operation, NodeId node, NodeId hint) {
+  NoteFailure(operation);
+  if (AnyNodeMayServe(operation)) {
+    health_[node].refuses = true;
+  } else if (!GoesToLeaseReader(operation)) {
+    NoteLeaderHint(node, hint);
+  }
+}
+
+void Router::OnExecutedBy(const Operation& operation, NodeId node,
+                          std::uint64_t term) {
+  if (AnyNodeMayServe(operation)) {
+    health_.erase(node);
+  } else if (GoesToLeaseReader(operation)) {
+    lease_reader_ = node;
   } else {
-    // A silent node outside the ring would never be asked again, although it
-    // may lead. So allow hints to it again after each round.
-    if (search->ring_position == options_.nodes.back()) {
-      std::erase_if(silent_nodes_, [this](const auto& one) {
-        return !IsKnownNode(one.first);
-      });
-    }
-    search->ring_position = NextInRing(search->ring_position);
-    if (avoids)
-      search->ring_position = FirstUsableNode(search->ring_position, now);
-    search->followed_hints.clear();
+    // A deposed leader may still serve reads, but no writes.
+    if (!wire::IsRead(operation.kind)) leader_term_ = 0;
+    NoteLeaderClaim(node, term);
   }
-  const NodeId next = believable ? hint : search->ring_position;
-  // Never change home_node_: later operations return to the home node.
-  if (&preferred != &home_node_) preferred = next;
-  return next;
-}
-
-void Router::OnAttemptTimeout(NodeId node, Nanos sent, Nanos now) {
-  const auto [silence, first] =
-      silent_nodes_.try_emplace(node, SilentNode{now});
-  silence->second.timed_out_again |=
-      !first && sent >= silence->second.first_timeout_at;
-}
-
-void Router::OnWriteTimedOut(NodeId node, Nanos waited, Nanos now) {
-  if (!options_.leaderless || !silent_nodes_.contains(node)) return;
-  AvoidedNode& avoided = avoided_nodes_[node];
-  avoided.backoff = std::min(std::max(avoided.backoff, 2 * waited),
-                             options_.node_backoff_max);
-  avoided.until = now + avoided.backoff;
-}
-
-void Router::OnLastAttemptTimeout(NodeId node, Nanos now) {
-  if (options_.leaderless) return;
-  avoided_nodes_[node] = {.until = now + options_.node_backoff_max,
-                          .backoff = options_.node_backoff_max};
 }
 
 void Router::OnMessageFrom(NodeId node) {
-  if (silent_nodes_.erase(node) > 0 && !options_.leaderless)
-    avoided_nodes_.erase(node);
-}
-
-void Router::OnExecutedBy(const Operation& operation, NodeId node) {
-  if (!AnyNodeMayServe(operation)) {
-    // A read that a deposed leader serves must not call the writes back to it.
-    if (node != std::exchange(last_executing_node_, node))
-      Prefer(operation, node);
-    PreferredNode(operation) = node;
-    abandoned_search_.followed_hints.clear();
+  const auto health = health_.find(node);
+  if (health == health_.end()) return;
+  if (health->second.refuses) {
+    health->second = {.refuses = true, .probed_at = {}};
+  } else {
+    health_.erase(health);
   }
-  avoided_nodes_.erase(node);
 }
 
 void Router::OnNodesChanged() {
   WR_CHECK(!options_.nodes.empty());
-  if (!IsKnownNode(leader_)) leader_ = options_.nodes.front();
-  for (NodeId& node : read_leaders_) {
-    if (!IsKnownNode(node)) node = leader_;
-  }
+  if (!IsKnownNode(leader_)) NoteLeaderHint(leader_, options_.nodes.front());
   if (!IsKnownNode(lease_reader_)) lease_reader_ = leader_;
   if (!IsKnownNode(home_node_)) home_node_ = options_.nodes.front();
+  std::erase_if(health_,
+                [this](const auto& one) { return !IsKnownNode(one.first); });
+}
+
+// ---- probes ----
+
+std::vector<Router::Probe> Router::TakeDueProbes(const Operation& operation,
+                                                 Nanos now) {
+  const bool of_replicas =
+      (doubts_replicas_ || !health_.empty()) && AnyNodeMayServe(operation);
+  if ((!of_replicas && !doubts_leader_) || now < next_round_at_) return {};
+  std::vector<NodeId> nodes = options_.nodes;
+  if (!IsKnownNode(leader_)) nodes.push_back(leader_);
+  for (const auto& [node, health] : health_) {
+    if (!absl::c_linear_search(nodes, node)) nodes.push_back(node);
+  }
+  if (nodes.size() == 1) return {};
+  next_round_at_ = now + kProbeInterval;
+  const wire::ReadLevel level =
+      options_.leaderless ? wire::ReadLevel{.kind = ReadLevelKind::kQuorum}
+                          : operation.read_level;
+  std::vector<Probe> probes;
+  for (const NodeId node : nodes) {
+    if (doubts_leader_)
+      probes.push_back({node, {.kind = ReadLevelKind::kLeader}, true});
+    if (of_replicas && (doubts_replicas_ || health_.contains(node)))
+      probes.push_back({node, level, false});
+  }
+  for (const Probe& probe : probes) {
+    std::optional<Nanos>& probed_at = health_[probe.node].probed_at;
+    probed_at = probed_at.value_or(now);
+  }
+  if (std::exchange(doubts_leader_, false)) leader_term_ = 0;
+  doubts_replicas_ &= !of_replicas;
+  return probes;
+}
+
+void Router::OnProbeReply(NodeId node, bool seeks_leader,
+                          const wire::ClientReply& reply) {
+  const bool cannot_serve = reply.outcome == Outcome::kNotLeader ||
+                            reply.outcome == Outcome::kUnavailable ||
+                            reply.outcome == Outcome::kUnknown;
+  if (!seeks_leader) {
+    if (cannot_serve) health_[node].refuses = true;
+    if (!cannot_serve) health_.erase(node);
+  } else if (cannot_serve || reply.outcome == Outcome::kOverloaded) {
+    NoteLeaderHint(node, reply.leader_hint);
+  } else {
+    NoteLeaderClaim(node, reply.token.version);
+  }
 }
 
 }  // namespace wringer::client

@@ -336,6 +336,7 @@ void LogStoreImpl::EvictCache() {
 
 // Removes the WAL segments that hold none of the remaining entries.
 void LogStoreImpl::DropSegments() {
+  if (hidden_cut_) return;  // the image lacks entries that are still needed
   for (LogIndex i = image_.base().index.next(); image_.Contains(i); ++i) {
     const LogSlot& slot = image_.At(i);
     if (slot.state != EntryState::kOk) continue;

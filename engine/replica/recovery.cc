@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
+#include "engine/replica/quarantine.h"
 #include "engine/replica/reinstate.h"
 #include "engine/storage/names.h"
 
@@ -171,8 +172,14 @@ absl::Status ReinstateStoreIfLost(ReplicaComponents& parts,
   RecoveredLog& log = recovery->log;
   const Slice meta = recovery->meta.bytes;
   parts.state_lost = log.promises_unknown && !meta.empty();
-  if (!parts.state_lost && !parts.replicator->RecordsLostStore(meta))
-    return absl::OkStatus();
+  if (!parts.state_lost && !parts.replicator->RecordsLostStore(meta)) {
+    if (log.promises_unknown || meta.empty()) return absl::OkStatus();
+    // The store is complete. A copy that a crash has left behind is older than
+    // deletions that the replicas have forgotten, so it must never be merged.
+    WR_ASSIGN_OR_RETURN(const auto stale,
+                        ListQuarantined(parts.env->files, parts.options));
+    return RemoveQuarantined(parts.env->files, parts.options, stale);
+  }
   const auto has_files = [&](const storage::EngineOptions& copy) {
     return CheckJournalExists(parts.env->files, copy);
   };

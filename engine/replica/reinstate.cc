@@ -227,6 +227,8 @@ absl::StatusOr<Reinstatement> ReinstateWith(
                           done.status().message());
     return Reinstatement::kNotPossible;
   }
+  // The next start must not try the same copies again.
+  parts.reinstated = absl::IsDataLoss(done.status());
   WR_RETURN_IF_ERROR(done.status());
   if (!*done) return Reinstatement::kNotPossible;
   parts.reinstated = true;

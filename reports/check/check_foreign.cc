@@ -584,21 +584,21 @@ void NoteUncheckedOps(const ForeignHistory& history, CheckResult* result) {
       absl::StrCat("operations not checked: ", absl::StrJoin(parts, ", ")));
 }
 
-// True if writes were acknowledged, but no operation could have shown the loss
-// of one, because none read the key afterwards.
+// True if writes were tried, but no operation could have shown the loss of one:
+// none was acknowledged, or none read the key afterwards.
 bool NoWriteWasReadBack(const ForeignHistory& history) {
-  bool acknowledged = false;
+  bool tried = false;
   for (const std::vector<OpIndex>& part : PartitionByKey(history)) {
     std::uint64_t first_return = ForeignOp::kNever;
     for (const OpIndex i : part) {
       const ForeignOp& op = history.ops[i];
       if (ObservesState(op) && op.call_seq > first_return) return false;
-      if (MayChangeState(op))
-        first_return = std::min(first_return, op.return_seq);
+      if (!MayChangeState(op)) continue;
+      first_return = std::min(first_return, op.return_seq);
+      tried = true;
     }
-    acknowledged |= first_return != ForeignOp::kNever;
   }
-  return acknowledged;
+  return tried;
 }
 
 // Returns the values, other than the assumed one, that the registers of `part`

@@ -349,8 +349,8 @@ class SessionChecker {
                           ClientText(history_.op(step.op)), ".");
     }
     finding.AddSentence(
-        "However, ", ClientText(op), " called ", ActionText(history_, op),
-        " at ", TimestampText(op.call_ns), ", ", OutcomeText(history_, op),
+        "Later, ", ClientText(op), " called ", ActionText(history_, op), " at ",
+        TimestampText(op.call_ns), ", ", OutcomeText(history_, op),
         ", and saw an older version.");
     finding.AddSentence(kGuaranteeTexts[g].rule);
     result.Add(std::move(finding));
@@ -361,7 +361,7 @@ class SessionChecker {
                     .key = history_.op(step.version).key};
     ExplainEarlierStep(step, &finding);
     finding.at_ns = scan.return_ns;
-    finding.AddSentence("However, the same client called scan ", scan.op_id,
+    finding.AddSentence("Later, the same client called scan ", scan.op_id,
                         " at ", TimestampText(scan.call_ns),
                         ", which showed an older state of ", finding.key_text,
                         ".");

@@ -130,8 +130,9 @@ class CollectionChecker {
         return;
       }
     }
-    if (first_return != ForeignCall::kNever)
-      SetInconclusive(std::move(otherwise));
+    SetInconclusive(first_return == ForeignCall::kNever
+                        ? absl::StrCat("no ", write, " was acknowledged")
+                        : std::move(otherwise));
   }
 
   // ---- bank ----

@@ -1,5 +1,6 @@
 #include "sim/cli/failure_reference.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 
@@ -63,6 +64,11 @@ std::optional<std::string> FileOfFailure(const CommonOptions& common,
   std::vector<std::string> all = sim::ListResults(common.output_directory);
   all.insert(all.begin(),
              sim::ResolveResultsPath(common.output_directory + "/latest"));
+  // A name means the failure as it was found, not what `verify` saw of it
+  // later.
+  std::ranges::stable_partition(all, [](const std::string& results) {
+    return !fs::path(results).filename().string().contains("-verify-");
+  });
   for (const std::string& results : all) {
     std::set<fs::path> labeled;  // see FailuresOf
     for (const fs::path& folder : FindingsIn(results)) {

@@ -42,6 +42,9 @@ struct Halt {
   std::string message{};
   // True in the second case. That line may be about anything.
   bool message_is_last_output = false;
+  // The templates of its last lines, oldest first, if the node had never
+  // printed them before and no stack trace follows them. At most three.
+  std::vector<std::string> last_words{};
   std::vector<std::string> stack{};  // the top frames, the innermost first
   // Those of the program itself, which identify the crash: at most three.
   std::vector<std::string> own_frames{};

@@ -49,9 +49,10 @@ Slice SourceLocation(Slice text) {
   return {};
 }
 
+// A long message arrives truncated, at a point that depends on its numbers.
+constexpr std::size_t kMaxPatternBytes = 200;
+
 std::string CrashTemplate(Slice message) {
-  // A long message arrives truncated, at a point that depends on its numbers.
-  constexpr std::size_t kMaxPatternBytes = 200;
   std::string pattern = LogTemplate(message).substr(0, kMaxPatternBytes);
   // Line numbers change with unrelated edits. So they count only if the message
   // is the same for every place: it has no text, or it is Rust's.
@@ -87,7 +88,23 @@ void AddHaltFields(const Halt& halt, Signature* signature) {
   if (signature->signal && halt.message_is_last_output &&
       (halt.crashed || signature->stack))
     return;
-  signature->log = UnlessEmpty(CrashTemplate(halt.message));
+  const std::string message = CrashTemplate(halt.message);
+  // A program may end every failure with the same line, such as "exiting".
+  std::vector<std::string> lines;
+  const std::string whole = LogTemplate(halt.message);
+  bool has_message = false;
+  for (const std::string& line : halt.last_words) {
+    if (signature->stack) break;
+    if (!whole.contains(line.substr(0, kMaxPatternBytes))) {
+      lines.push_back(line.substr(0, kMaxPatternBytes));
+    } else if (!std::exchange(has_message, true)) {
+      lines.push_back(message);
+    }
+  }
+  if (!has_message && !message.empty())
+    lines.insert(halt.message_is_last_output ? lines.end() : lines.begin(),
+                 message);
+  signature->log = UnlessEmpty(absl::StrJoin(lines, " / "));
 }
 
 void AddCheckFields(const CheckEvidence& evidence, Signature* signature) {

@@ -94,12 +94,7 @@ bool NeedsOutageExperiments(const RunResult& result) {
 void TestOutages(const ControlPlan& control, const RerunInputs& inputs,
                  RunResult* result) {
   const Scenario& scenario = inputs.scenario;
-  const char* const trial = getenv("WR_TRIAL");
-  if (trial && trial[0] == '1' && !TraitsOf(scenario).white_box) {
-    if (scenario.run.ending == Ending::kFull &&
-        !HasFailingOutage(scenario, *result) && FindStuckOutage(inputs, result))
-      return;
-  } else if (TraitsOf(scenario).white_box || (trial && trial[0] == '2')) {
+  if (TraitsOf(scenario).white_box) {
     if (FindStuckOutage(inputs, result)) return;
   } else if (scenario.run.ending == Ending::kFull &&
              !HasFailingOutage(scenario, *result)) {

@@ -11,7 +11,8 @@
 namespace wringer::sim {
 
 // Knows the panics, failed assertions and uncaught exceptions of C, C++, Go,
-// Rust, Python and Java, and log lines of the level "fatal".
+// Rust, Python and Java, and log lines of the level "fatal". Other programs
+// have other words, so a signature also has Halt::last_words.
 class CrashMessage {
  public:
   // Call it with each line that the program prints.
@@ -20,6 +21,8 @@ class CrashMessage {
   // The message, followed by "(in FUNCTION)" if a stack trace was printed.
   // Empty if there was none in the last burst of output, shortly before `now`.
   std::string Text(Nanos now) const;
+  // True if a stack trace follows the message.
+  bool has_trace() const { return !function_.empty(); }
 
  private:
   void Begin(Nanos at, Slice message);

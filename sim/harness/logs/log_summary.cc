@@ -94,6 +94,18 @@ std::vector<std::string> LogSummary::PatternsSince(NodeId node,
   return patterns;
 }
 
+std::vector<std::string> LogSummary::NewPatternsSince(NodeId node, Nanos since,
+                                                      std::size_t count) const {
+  std::vector<std::string> patterns;
+  for (auto entry = entries_.rbegin();
+       entry != entries_.rend() && patterns.size() < count; ++entry) {
+    if (entry->node == node && entry->first_at >= since &&
+        !entry->first_line.starts_with(kHarnessLinePrefix))
+      patterns.insert(patterns.begin(), entry->pattern);
+  }
+  return patterns;
+}
+
 void LogSummary::Add(NodeId node, Nanos at, Slice line) {
   std::pair key(node, LogTemplate(line));
   if (key.second.empty()) return;

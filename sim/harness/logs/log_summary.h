@@ -50,6 +50,9 @@ class LogSummary {
 
   // The templates of what the node has printed at `since` or later.
   std::vector<std::string> PatternsSince(NodeId node, Nanos since) const;
+  // The last `count` templates that the node first printed at `since` or later.
+  std::vector<std::string> NewPatternsSince(NodeId node, Nanos since,
+                                            std::size_t count) const;
   // Sorted by `first_at`.
   const std::vector<LogEntry>& entries() const { return entries_; }
 

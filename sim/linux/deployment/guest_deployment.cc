@@ -324,12 +324,22 @@ bool GuestDeployment::IsUnexpectedExit(const guest::CommandExit& exit) const {
 }
 
 Halt GuestDeployment::HaltOf(NodeId node, ProcessExit exit) {
+  // Lines that are this close together were printed without a wait in between.
+  constexpr Nanos kOneUtterance = 2 * kMillisecond;
   const NodeOutput& output = output_[node];
-  return {.node = node,
-          .at = world().scenario_now(),
-          .exit = std::move(exit),
-          .message = reports::PrintableText(output.ExitMessage(world().now())),
-          .message_is_last_output = !output.HasCrashMessage(world().now())};
+  Halt halt{
+      .node = node,
+      .at = world().scenario_now(),
+      .exit = std::move(exit),
+      .message = reports::PrintableText(output.ExitMessage(world().now())),
+      .message_is_last_output = !output.HasCrashMessage(world().now())};
+  if (output.EndsWithStackTrace(world().now())) return halt;
+  const Nanos since =
+      std::max(output.started_at(), output.last_line_at() - kOneUtterance);
+  for (const std::string& pattern :
+       testbed().result.log.NewPatternsSince(node, since, 3))
+    halt.last_words.push_back(reports::PrintableText(pattern));
+  return halt;
 }
 
 Halt GuestDeployment::RecordExit(const guest::CommandExit& exit) {

@@ -28,6 +28,10 @@ class NodeOutput {
   bool HasCrashMessage(Nanos now) const {
     return !crash_message_.Text(now).empty();
   }
+  bool EndsWithStackTrace(Nanos now) const {
+    return HasCrashMessage(now) && crash_message_.has_trace();
+  }
+  Nanos last_line_at() const { return last_line_at_; }
   // A new process starts, so earlier messages do not explain its death.
   void OnStart(Nanos now) {
     crash_message_ = {};

@@ -176,7 +176,13 @@ bool IsShrunkFileOf03(const DocValue& document) {
   }
   const std::string& name = Locate(document, "name").text;
   const std::string& found = Locate(document, "regression.found").text;
-  return (name.starts_with("Shrunk: ") && name.ends_with(')')) ||
+  const std::vector<std::string> words = absl::StrSplit(name, ' ');
+  const auto is_fingerprint = [](std::string_view word) {
+    return word.size() > 2 && word.front() == '(' && word.back() == ')' &&
+           word.find_first_not_of("0123456789abcdef", 1) == word.size() - 1;
+  };
+  return (words.size() == 3 && words[0] == "Shrunk:" &&
+          is_fingerprint(words[2])) ||
          found.contains(", eda6034");
 }
 

@@ -274,7 +274,7 @@ void ReadLevelCodec::Read(const DocValue& value, const Field& field,
     *out = level;
     return;
   }
-  if (value.text == "bounded") {
+  if (settings::IsSameName(value.text, "bounded")) {
     log->Error(value.span, "read level \"bounded\" requires a duration",
                "write \"bounded(100ms)\"");
     return;
@@ -321,7 +321,7 @@ void WriteLevelCodec::Read(const DocValue& value, const Field& field,
     *out = level;
     return;
   }
-  if (value.text == "k") {
+  if (settings::IsSameName(value.text, "k")) {
     log->Error(value.span, "write level \"k\" requires a number of copies",
                "write \"k(2)\"");
     return;

@@ -417,9 +417,9 @@ const Table& FoundByTable() {
                                     "true if its faults were generated"),
        Value<FlagCodec, &S::beyond>("beyond", "true with `--beyond`"),
        Value<TextCodec, &S::feature>("feature", "the value of `--feature`"),
-       Value<TextListCodec, &S::settings>("settings", "the values of `--set`",
-                                          "[\"variant=old\"]"),
-       Value<TextListCodec, &S::unfired_faults>(
+       Value<StringListCodec, &S::settings>("settings", "the values of `--set`",
+                                            "[\"variant=old\"]"),
+       Value<StringListCodec, &S::unfired_faults>(
            "unfired_faults", "faults that did not fire in the failing run",
            "[\"crash-2\"]")});
   return kTable;

@@ -50,7 +50,8 @@ class ClientTest : public ::testing::Test,
     EXPECT_EQ(header.cluster, 5u);
     Sent sent{.to = to, .request = {}, .timeout = header.timeout};
     ASSERT_TRUE(wire::DecodeRequest(body, &sent.request).ok());
-    sent_.push_back(std::move(sent));
+    const bool is_probe = sent.request.command.seq == RequestSeq{};
+    (is_probe ? probes_ : sent_).push_back(std::move(sent));
   }
   // CompletionSink.
   void OnCompleted(Completion& completion) override {
@@ -84,6 +85,12 @@ class ClientTest : public ::testing::Test,
                       body, &frame);
     receiver_->OnMessage(sent.to, frame);
   }
+  // Answers the probes that `node` has got.
+  void AnswerProbes(NodeId node, wire::Outcome outcome = wire::Outcome::kOk) {
+    for (const Sent& probe : std::exchange(probes_, {})) {
+      probe.to == node ? Answer(probe, outcome) : probes_.push_back(probe);
+    }
+  }
   // Refuses a write that does not name this boot of the node.
   void TellBoot(const Sent& sent, std::uint32_t boot) {
     Answer(sent, wire::Outcome::kWrongBootId, kNoNode, {}, boot);
@@ -104,7 +111,8 @@ class ClientTest : public ::testing::Test,
   std::unique_ptr<Client> client_;
   env::MessageReceiver* receiver_ = nullptr;
   std::string next_value_;  // the value of the next answer
-  std::vector<Sent> sent_;
+  std::vector<Sent> sent_;  // without probes
+  std::vector<Sent> probes_;
   std::vector<Completion> done_;
 };
 

@@ -663,7 +663,7 @@ TEST_F(ClientTest, LocalReadsAvoidAnUnavailableNodeEvenIfTheRetrySucceeds) {
   EXPECT_EQ(Take().to, NodeId{3});
 }
 
-TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
+TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeUntilItServesAProbe) {
   options_.read_routing = ReadRouting::kHomeNode;
   options_.max_attempts = 1;
   Start();
@@ -676,14 +676,17 @@ TEST_F(ClientTest, LocalReadsAvoidARejectingHomeNodeEvenWithoutRetries) {
     return Take();
   };
   Answer(read(1), Outcome::kNotLeader);
+  Wait(options_.backoff_min);
+  Answer(Take());  // the refusal has cost no attempt
+  EXPECT_EQ(done_.at(0).op_outcome, OpOutcome::kOk);
+  for (const NodeId node : {NodeId{1}, NodeId{3}}) AnswerProbes(node);
+  AnswerProbes(NodeId{2}, Outcome::kUnavailable);
+  node_.Run([&] { node_.env()->fibers->Sleep(kSecond); });
   const Sent second = read(2);
   EXPECT_EQ(second.to, NodeId{3});
   Answer(second);
-  node_.Run([&] { node_.env()->fibers->Sleep(options_.node_backoff_min); });
-  const Sent third = read(3);
-  EXPECT_EQ(third.to, NodeId{2});
-  Answer(third, Outcome::kUnavailable);  // it has halted
-  EXPECT_EQ(read(4).to, NodeId{3});
+  AnswerProbes(NodeId{2});
+  EXPECT_EQ(read(3).to, NodeId{2});
 }
 
 TEST_F(ClientTest, ReadRefusedWithoutAHintGoesToTheLeaderEvenWithoutRetries) {

@@ -49,27 +49,39 @@ TEST_F(LeaderlessClientTest, SwitchesCoordinatorIfTheHomeNodeTimesOut) {
 TEST_F(LeaderlessClientTest, SwitchesCoordinatorIfTheHomeNodeRejects) {
   Submit(++op_);
   Answer(Take(), Outcome::kUnavailable);
+  AnswerProbes(NodeId{3});
   Wait(options_.backoff_max);
   Answer(Take());
   EXPECT_EQ(Coordinator(), NodeId{3});
 }
 
-TEST_F(LeaderlessClientTest, FailedHomeNodeIsRetriedWithBackoff) {
-  // A put that waited in vain would keep home avoided for longer.
-  Answer(HomeIsSilent(), Outcome::kUnknown);
-  Wait(options_.node_backoff_min);
-  Answer(HomeIsSilent(), Outcome::kUnknown);
-  Wait(options_.node_backoff_min);
-  EXPECT_EQ(Coordinator(), NodeId{3});
-  Wait(options_.node_backoff_min);
+TEST_F(LeaderlessClientTest, NoTimerMakesASilentNodeUsable) {
+  HomeIsSilent();
+  for (int i = 0; i < 20; ++i) {
+    for (const NodeId node : {NodeId{1}, NodeId{3}}) AnswerProbes(node);
+    Wait(kSecond);
+    EXPECT_EQ(Coordinator(), NodeId{3});
+  }
+  AnswerProbes(NodeId{2});
   EXPECT_EQ(Coordinator(), NodeId{2});
 }
 
-TEST_F(LeaderlessClientTest, TimedOutWriteExtendsTheHomeNodeBackoff) {
+TEST_F(LeaderlessClientTest, NoOperationGoesToANodeThatIgnoresItsProbe) {
   HomeIsSilent();
-  Wait(options_.attempt_timeout + options_.node_backoff_min);
-  ASSERT_EQ(done_.size(), 1u);
-  EXPECT_EQ(Coordinator(), NodeId{3});
+  AnswerProbes(NodeId{1});
+  Wait(options_.attempt_timeout);
+  EXPECT_EQ(Coordinator(), NodeId{1});
+}
+
+TEST_F(LeaderlessClientTest, ProbesAreRareAndEndWhenAllNodesServe) {
+  HomeIsSilent();
+  EXPECT_EQ(probes_.size(), 3u);
+  for (int i = 0; i < 50; ++i) Coordinator();
+  EXPECT_EQ(probes_.size(), 3u);
+  for (const NodeId node : options_.nodes) AnswerProbes(node);
+  Wait(options_.attempt_timeout / 2);
+  Coordinator();
+  EXPECT_TRUE(probes_.empty());
 }
 
 TEST_F(LeaderlessClientTest, ReturnsToTheHomeNodeOnceItResponds) {

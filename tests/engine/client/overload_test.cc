@@ -290,7 +290,7 @@ TEST_F(OverloadTest, LocalReadsAvoidANodeThatRefusedALastAttempt) {
   }
 }
 
-TEST_F(OverloadTest, LocalReadsLongAvoidANodeWhereALastAttemptTimedOut) {
+TEST_F(OverloadTest, LocalReadsAvoidANodeWhereAWriteTimedOutUntilItResponds) {
   options_.max_attempts = 1;
   options_.read_routing = ReadRouting::kRandomNode;
   Start();
@@ -303,30 +303,27 @@ TEST_F(OverloadTest, LocalReadsLongAvoidANodeWhereALastAttemptTimedOut) {
     }
     return reached;
   };
-  const Nanos half = options_.node_backoff_max / 2;
   Submit(1);
   const NodeId silent = Take().to;
   Wait(options_.attempt_timeout);
   ASSERT_EQ(done_.size(), 1u);
-  node_.Run([&] { node_.env()->fibers->Sleep(half); }, half);
   EXPECT_FALSE(reaches(silent));
-  node_.Run([&] { node_.env()->fibers->Sleep(half); }, half);
+  AnswerProbes(silent);
   EXPECT_TRUE(reaches(silent));
 }
 
-TEST_F(OverloadTest, ReadTimeoutChangesOnlyWhereReadsOfItsLevelAreSent) {
+TEST_F(OverloadTest, AfterATimeoutTheNodeThatServesTheProbeLeads) {
   using enum wire::ReadLevelKind;
   options_.max_attempts = 1;
-  const auto target_of_read = [&](wire::ReadLevelKind level) {
-    const NodeId target = Read(level).to;
-    Wait(options_.deadline);
-    return target;
-  };
-  for (const auto timed_out : {kLeader, kLease, kStrong}) {
-    for (const auto next : {kLeader, kLease, kStrong}) {
+  for (const auto level : {kLeader, kLease, kStrong}) {
+    for (const NodeId leader : options_.nodes) {
       Start();
-      const NodeId leader = target_of_read(timed_out);
-      EXPECT_EQ(target_of_read(next) == leader, next != timed_out);
+      probes_.clear();
+      Read(level);
+      Wait(options_.attempt_timeout);
+      for (const NodeId node : options_.nodes)
+        AnswerProbes(node, node == leader ? Outcome::kOk : Outcome::kNotLeader);
+      EXPECT_EQ(Read(level).to, leader);
     }
   }
 }

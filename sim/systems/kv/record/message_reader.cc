@@ -135,6 +135,7 @@ void MessageReader::Read(Slice frame, GroupId group, SceneMessage* message) {
     wire::ClientRequest request;
     if (!wire::DecodeRequest(body, &request).ok()) return;
     const wire::Command& command = request.command;
+    if (command.seq == RequestSeq{}) return;  // a client's probe
     if (command.kind == wire::OpKind::kShard) {
       return SetKind(message, SceneMessage::kMove);
     }
@@ -142,7 +143,8 @@ void MessageReader::Read(Slice frame, GroupId group, SceneMessage* message) {
     SetKind(message, SceneMessage::kRequest, command.op.value());
   } else if (header.kind == wire::FrameKind::kClientReply) {
     wire::ClientReply reply;
-    if (!wire::DecodeReply(body, &reply).ok()) return;
+    if (!wire::DecodeReply(body, &reply).ok() || reply.seq == RequestSeq{})
+      return;
     SetKind(message,
             reply.outcome == wire::Outcome::kOk ? SceneMessage::kResponse
                                                 : SceneMessage::kRefusal,
