@@ -551,6 +551,10 @@ void Client::OnTimer(std::uint64_t cookie) {
   if (request.in_backoff) {
     const bool overtaken = request.lock_refusals > 0 ||
                            request.last_refusal == Outcome::kOverloaded;
+    if (!overtaken && request.operation.node == kNoNode) {
+      request.target = router_.ReviseTarget(request.operation, request.target,
+                                            now, &request.search);
+    }
     const auto next = overtaken ? AssignNewSeq(it) : it;
     return StartAttempt(next->first, next->second);
   }
@@ -567,6 +571,7 @@ void Client::OnTimer(std::uint64_t cookie) {
 
 void Client::OnDisconnected(NodeId node) {
   const bool expected = router_.IsSilent(node);
+  router_.OnDisconnected(node);
   // The sink may submit operations, which changes pending_.
   std::vector<RequestSeq> broken;
   for (const auto& [seq, request] : pending_) {

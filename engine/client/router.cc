@@ -114,13 +114,30 @@ NodeId Router::FirstTarget(const Operation& operation, Nanos now) {
       now);
 }
 
+NodeId Router::ClaimantFor(const Operation& operation) const {
+  return leader_term_ > 0 && !AnyNodeMayServe(operation) &&
+                 !GoesToLeaseReader(operation)
+             ? leader_
+             : kNoNode;
+}
+
+NodeId Router::ReviseTarget(const Operation& operation, NodeId target,
+                            Nanos now, NodeSearch* search) const {
+  const NodeId claimant = ClaimantFor(operation);
+  if (claimant == target || claimant == kNoNode ||
+      !IsUsable(operation, claimant, now) ||
+      absl::c_linear_search(search->followed_hints, claimant)) {
+    return FirstUsableNode(operation, target, now);
+  }
+  search->followed_hints.push_back(claimant);
+  return claimant;
+}
+
 NodeId Router::NextTarget(const Operation& operation, NodeId failed,
                           NodeId hint, Nanos now, NodeSearch* search) const {
   // A claim is better than a hint. A hint may name a new member of the group,
   // which is not in the ring.
-  const bool has_claim = leader_term_ > 0 && !AnyNodeMayServe(operation) &&
-                         !GoesToLeaseReader(operation);
-  for (const NodeId node : {has_claim ? leader_ : kNoNode, hint}) {
+  for (const NodeId node : {ClaimantFor(operation), hint}) {
     if (node == kNoNode || node == failed || !IsUsable(operation, node, now) ||
         absl::c_linear_search(search->followed_hints, node))
       continue;
@@ -185,6 +202,12 @@ void Router::OnMessageFrom(NodeId node) {
   } else {
     health_.erase(health);
   }
+}
+
+void Router::OnDisconnected(NodeId node) {
+  const auto health = health_.find(node);
+  if (health != health_.end() && health->second.probed_at)
+    health->second.silent = true;
 }
 
 void Router::OnNodesChanged() {

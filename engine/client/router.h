@@ -49,6 +49,11 @@ class Router {
   NodeId NextTarget(const Operation& operation, NodeId failed, NodeId hint,
                     Nanos now, NodeSearch* search) const;
 
+  // Call after a pause before an attempt at `target`. Probes may have found a
+  // better node meanwhile.
+  NodeId ReviseTarget(const Operation& operation, NodeId target, Nanos now,
+                      NodeSearch* search) const;
+
   // An attempt has timed out, or its connection has broken.
   void OnNoResponse(const Operation& operation, NodeId node);
   // `node` cannot serve the operation, for another reason than its load.
@@ -57,6 +62,8 @@ class Router {
   void OnExecutedBy(const Operation& operation, NodeId node,
                     std::uint64_t term);
   void OnMessageFrom(NodeId node);
+  // The connection has broken, so a probe that is under way has failed.
+  void OnDisconnected(NodeId node);
   // True after OnNoResponse, until OnMessageFrom.
   bool IsSilent(NodeId node) const;
   // Call after a change of options.nodes.
@@ -81,6 +88,8 @@ class Router {
   };
 
   bool GoesToLeaseReader(const Operation& operation) const;
+  // The node that has claimed to lead, if `operation` needs it; or kNoNode.
+  NodeId ClaimantFor(const Operation& operation) const;
   void NoteFailure(const Operation& operation);
   void NoteLeaderClaim(NodeId node, std::uint64_t term);
   void NoteLeaderHint(NodeId from, NodeId hint);

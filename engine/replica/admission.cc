@@ -22,8 +22,6 @@ constexpr std::uint64_t kMinBacklogEntries = 64;
 constexpr Nanos kCpuDelayDivisor = 8;
 // Well below the usual election timeouts.
 constexpr Nanos kMaxCpuDelay = 40 * kMillisecond;
-// The limit of rule 7 ends if it was not lowered for this many timeouts.
-constexpr Nanos kWindowLifetimeInTimeouts = 10;
 
 void UpdateMovingAverage(Nanos sample, Nanos* average) {
   *average += *average == 0 ? sample : (sample - *average) / 4;
@@ -114,8 +112,10 @@ bool Admission::ExceedsWindow(const Request& request) {
     }
     round_ = next;
   }
+  window_used_at_ = now;
   if (now - window_reduced_at_ >
-      kWindowLifetimeInTimeouts * request.model_timeout) {
+          kWindowLifetimeInTimeouts * request.model_timeout &&
+      !WR_PLANTED(kAdmissionKeepsLimit)) {
     window_ = 0;
   }
   return window_ != 0 && open >= window_;
@@ -227,6 +227,11 @@ void Admission::OnResponded(const AdmittedRequest& admitted, bool served) {
   if (latency > queue.TargetLatency(admitted.deadline - admitted.admitted_at)) {
     queue.late_responses.Record(now);
   }
+}
+
+void Admission::ListDegradedModes(DegradedModes* modes) const {
+  if (window_ != 0 && clock_->Monotonic() - window_used_at_ < kSecond)
+    modes->push_back({DegradedMode::Kind::kLimitsOpenRequests});
 }
 
 bool Admission::Expired(const AdmittedRequest& admitted) const {

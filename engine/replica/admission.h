@@ -43,6 +43,7 @@
 #include <cstdint>
 #include <deque>
 
+#include "engine/base/degraded_mode.h"
 #include "engine/base/types.h"
 #include "engine/env/clock.h"
 
@@ -50,6 +51,9 @@ namespace wringer::replica {
 
 class Admission {
  public:
+  // The limit of rule 7 ends if it was not lowered for this many timeouts.
+  static constexpr Nanos kWindowLifetimeInTimeouts = 10;
+
   // Each kind of work has its own queue and its own usual latency.
   enum class WorkKind : std::uint8_t { kWrite, kRead, kQuery };
   enum class Decision : std::uint8_t {
@@ -104,6 +108,9 @@ class Admission {
   // should look for another leader.
   bool IsMakingProgress(const Request& request) const;
 
+  // A limit is raised only by a request, so an idle replica reports none.
+  void ListDegradedModes(DegradedModes* modes) const;
+
  private:
   // Distinguishes a persistent delay from a short one.
   class DelayTracker {
@@ -153,6 +160,7 @@ class Admission {
   std::size_t window_ = 0;  // 0: no limit
   std::size_t served_in_window_ = 0;
   Nanos window_reduced_at_ = 0;
+  Nanos window_used_at_ = 0;
   std::int64_t average_write_bytes_ = 0;  // a moving average
   // The last entry of one window at a time is timed until its commit.
   LogIndex timed_entry_;

@@ -149,7 +149,8 @@ ResourceUsage Driver::resource_usage() const {
   ResourceUsage held{.requests = responder_.open_requests(),
                      .oldest_request = responder_.oldest_ticket().value(),
                      .messages = promises_.held_count(),
-                     .locks = lock_waiters_.size()};
+                     .locks = lock_waiters_.size(),
+                     .has_maintenance_work = parts_->maintenance->HasWork()};
   if (parts_->applier == nullptr) return held;
   held.arriving_snapshots = parts_->snapshot_receiver->receiving() ? 1 : 0;
   held.read_views = parts_->snapshot_sender->open_streams() +

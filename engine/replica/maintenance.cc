@@ -96,8 +96,8 @@ void Maintenance::FreeDiskSpace() {
       }
     }
     const Nanos took = env_->clock->Monotonic() - began;
-    env_->fibers->Sleep(
-        std::clamp(kScrubPauseFactor * took, kReclaimInterval, 60 * kSecond));
+    env_->fibers->Sleep(std::clamp(kScrubPauseFactor * took, kReclaimInterval,
+                                   kMaxReclaimPause));
   }
   freeing_disk_space_ = false;
 }
@@ -132,7 +132,13 @@ void Maintenance::MaybeSchedule() {
   }
   if (work_available_.empty())
     return;  // the fiber is busy and will check again
-  if (engine_->HasWork() || CheckpointDue()) work_available_.WakeOne();
+  if (HasWork()) work_available_.WakeOne();
+}
+
+void Maintenance::ListDegradedModes(DegradedModes* modes) const {
+  using enum DegradedMode::Kind;
+  if (freeing_disk_space_) modes->push_back({kFreesDiskSpace});
+  if (!writing_ && HasWork()) modes->push_back({kPostponesWork});
 }
 
 void Maintenance::AwaitLog(SequenceNumber sequence) {
@@ -149,7 +155,7 @@ void Maintenance::AwaitLog(SequenceNumber sequence) {
 
 void Maintenance::Run() {
   while (!stopped_) {
-    if (!engine_->HasWork() && !CheckpointDue()) {
+    if (!HasWork()) {
       work_available_.Wait();
       continue;
     }
@@ -164,7 +170,9 @@ void Maintenance::Run() {
       env_->trace->Log(Component::kNode, "node.checkpoint_failed",
                        status.message());
       ReportDroppablePrefix(/*keep=*/0);
-      env_->fibers->Sleep(options_.checkpoint_retry);
+      env_->fibers->Sleep(WR_PLANTED(kMaintenanceGivesUp)
+                              ? 3600 * kSecond
+                              : options_.checkpoint_retry);
       continue;
     }
     if (!status.ok()) return host_->OnStorageEngineFailed(status);

@@ -9,6 +9,7 @@
 #define WR_ENGINE_REPLICA_MAINTENANCE_H_
 
 #include "absl/status/status.h"
+#include "engine/base/degraded_mode.h"
 #include "engine/env/env.h"
 #include "engine/log_store/log_store.h"
 #include "engine/replica/contract/host.h"
@@ -23,6 +24,8 @@ class Maintenance {
   // Apart from keep_log, the retained log may take at most
   // 1/kRetainedLogSpaceDivisor of the free disk space.
   static constexpr std::uint64_t kRetainedLogSpaceDivisor = 8;
+  // The longest pause between two attempts to free space on a nearly full disk.
+  static constexpr Nanos kMaxReclaimPause = 60 * kSecond;
 
   // `applier` is null for leaderless models, which have no log to truncate.
   Maintenance(const ReplicaOptions& options, env::Env* env,
@@ -49,6 +52,8 @@ class Maintenance {
   void OnDurable() { log_waiters_.WakeAll(); }
   void Stop() { stopped_ = true; }
   std::uint64_t checkpoints() const { return checkpoints_; }
+  bool HasWork() const { return engine_->HasWork() || CheckpointDue(); }
+  void ListDegradedModes(DegradedModes* modes) const;
 
  private:
   void Run();

@@ -90,6 +90,12 @@ class Replica {
   ReplicaView Inspect() const;
   // REQUIRES: the replica serves.
   ResourceUsage resource_usage() const { return driver_->resource_usage(); }
+  // Appends the modes of all components. REQUIRES: the replica serves.
+  void ListDegradedModes(DegradedModes* modes) const {
+    parts_.replicator->ListDegradedModes(modes);
+    driver_->admission().ListDegradedModes(modes);
+    parts_.maintenance->ListDegradedModes(modes);
+  }
   // Faster than Inspect: sets only `id`, `state`, `replication`, `durable` and
   // the fields about the log.
   ReplicaView InspectLog() const;

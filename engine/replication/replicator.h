@@ -29,6 +29,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
+#include "engine/base/degraded_mode.h"
 #include "engine/base/shared_bytes.h"
 #include "engine/base/types.h"
 #include "engine/replication/log_view.h"
@@ -536,6 +537,8 @@ class Replicator {
   virtual const Status& status() const = 0;
   virtual const Capabilities& capabilities() const = 0;
   virtual ElectionView election() const { return {}; }
+  // Appends the modes in which this replica is now.
+  virtual void ListDegradedModes(DegradedModes*) const {}
   // For models without a log: whether this stored hard state, which may be
   // empty, says that the store lacks data. May be called before Start.
   virtual bool RecordsLostStore(Slice /*meta*/) const { return false; }

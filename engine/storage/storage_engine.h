@@ -202,6 +202,12 @@ class StorageEngine {
   // continue meanwhile.
   virtual absl::StatusOr<VerifyResult> Verify(std::uint64_t budget) = 0;
 
+  // The bytes inside the engine's files that are neither free, nor needed by
+  // its contents or by recovery. Read views and a Replacement hold such bytes,
+  // too. An engine that frees only whole files has none (EngineStats::files).
+  // May read all data, and yield.
+  virtual absl::StatusOr<std::uint64_t> CountUnusedBytes() { return 0; }
+
   virtual EngineStats stats() const = 0;
 };
 

@@ -33,6 +33,7 @@ wringer_library(
     log_order.cc
     zones.cc
   HEADERS
+    finding_kind.h
     facts/scan_keys.h
     facts/value_match.h
     facts/version_order.h

@@ -124,7 +124,7 @@ class AtMostOnceChecker {
                   OpIndex late) const {
     const Operation& write = history_.op(made);
     const Operation& newer = history_.op(newest);
-    Finding finding{.kind = "duplicate-apply", .key = write.key};
+    Finding finding{.kind = FindingKind::kDuplicateApply, .key = write.key};
     finding.ops = {made, newest, seen_by};
     if (late != kNoOp) finding.ops.push_back(late);
     finding.proof_op = late;

@@ -177,7 +177,7 @@ class SearchExplainer {
 
   Finding Explain() {
     const SearchResult& failure = shrunk_.failure;
-    finding_.kind = "non-linearizable";
+    finding_.kind = FindingKind::kNonLinearizable;
     finding_.proof_op = failure.failed_source_id;
     for (const SearchOp& op : shrunk_.ops) finding_.ops.push_back(op.source_id);
     for (const std::uint32_t op : shrunk_.initial_writers) {
@@ -313,7 +313,7 @@ void BlameFailedWrite(const ForeignHistory& history, Finding* finding) {
       continue;
     }
     const std::string value = PrintableText(history.values.Text(seen.second));
-    *finding = {.kind = "dirty-read",
+    *finding = {.kind = FindingKind::kDirtyRead,
                 .ops = {finding->proof_op},
                 .proof_op = finding->proof_op,
                 .lines = {failed->ret_line}};
@@ -339,7 +339,7 @@ class ForeignChecker {
   ForeignChecker(const ForeignHistory& history, const SearchBudget& budget)
       : history_(history), budget_(budget), steps_left_(budget.steps) {
     result_.name = "linearizable";
-    result_.id = "linearizable";
+    result_.id = kLinearizableCheck;
   }
 
   CheckResult Run() { return Run(PartitionByKey(history_)); }
@@ -514,7 +514,7 @@ CheckResult CheckForeign(const ForeignHistory& history,
   const bool assumed =
       history.initial_assumed && history.model == ForeignModel::kMultiRegister;
   if (!assumed || result.findings.empty() ||
-      result.findings[0].kind == "dirty-read") {
+      result.findings[0].kind == FindingKind::kDirtyRead) {
     return result;
   }
   ForeignHistory from_zero = history;
@@ -684,7 +684,7 @@ class InitialValueRecheck {
   std::optional<Finding> TryOtherValues(const std::vector<OpIndex>& part,
                                         Finding finding) {
     const std::uint32_t key = history_.ops[part[0]].key;
-    const bool dirty = finding.kind == "dirty-read";
+    const bool dirty = finding.kind == FindingKind::kDirtyRead;
     for (const ValueId value : PossibleInitialValues(history_, part)) {
       // A failed write of this value is the more likely source, unless the
       // value is 0, with which many tests start.

@@ -70,14 +70,15 @@ void MergeAmbiguousLosses(const HistoryIndex& index,
                           std::vector<CheckResult>* results) {
   const auto has_loss = [](const CheckResult& result) {
     return absl::c_any_of(result.findings, [](const Finding& one) {
-      return one.kind == "lost-ack";
+      return one.kind == FindingKind::kLostAck;
     });
   };
   if (absl::c_none_of(*results, has_loss)) return;
   for (CheckResult& result : *results) {
     for (Finding& one : result.findings) {
-      if (one.kind != "stale-read" || one.cause_sentence_index == 0 ||
-          one.proof_op == kNoOp || one.missed_write == kNoOp) {
+      if (one.kind != FindingKind::kStaleRead ||
+          one.cause_sentence_index == 0 || one.proof_op == kNoOp ||
+          one.missed_write == kNoOp) {
         continue;
       }
       const auto stale =
@@ -86,8 +87,8 @@ void MergeAmbiguousLosses(const HistoryIndex& index,
       if (!stale || stale->write_survives || stale->evidence != reason)
         continue;
       one.kind = index.history().op(one.missed_write).WriteAcknowledged()
-                     ? "lost-ack"
-                     : "dirty-read";
+                     ? FindingKind::kLostAck
+                     : FindingKind::kDirtyRead;
       reason =
           "No client saw this write again, and other writes are known to be "
           "lost.";

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "reports/check/finding_kind.h"
 #include "reports/history/history.h"
 
 namespace wringer::reports {
@@ -52,9 +53,7 @@ struct TxnDiagram {
 
 // One proven violation, with the operations that prove it.
 struct Finding {
-  // The kind of violation: lost-ack, stale-read, dirty-read, lost-update,
-  // phantom, split-brain, duplicate-apply, divergence, non-linearizable, ...
-  std::string kind{};
+  FindingKind kind = FindingKind::kNonLinearizable;
   KeyId key = 0;
   std::string key_text{};
   std::int64_t at_ns = 0;  // when it became visible to a client
@@ -110,6 +109,13 @@ struct LevelResult {
   std::string name{};  // "snapshot isolation"
   CheckStatus status = CheckStatus::kInconclusive;
 };
+
+// The values of CheckResult::id that other code depends on.
+inline constexpr char kLinearizableCheck[] = "linearizable";
+inline constexpr char kLostAcksCheck[] = "lost-acks";
+inline constexpr char kConvergenceCheck[] = "convergence";
+inline constexpr char kPhantomsCheck[] = "phantoms";
+inline constexpr char kStalenessCheck[] = "staleness";
 
 struct CheckResult {
   static constexpr std::size_t kMaxFindings = 16;

@@ -28,7 +28,7 @@ class ConvergenceChecker {
         history_(index.history()),
         final_(history_.final_state()) {
     result_.name = "converges";
-    result_.id = "convergence";
+    result_.id = kConvergenceCheck;
     result_.method = "final states";
   }
 
@@ -86,7 +86,7 @@ class ConvergenceChecker {
                         const FinalReplica& other) {
     const FinalEntry* entry = first.Find(key);
     const FinalEntry* theirs = other.Find(key);
-    Finding finding{.kind = "divergence", .key = key};
+    Finding finding{.kind = FindingKind::kDivergence, .key = key};
     for (const FinalEntry* e : {entry, theirs}) {
       if (e == nullptr) continue;
       const OpIndex writer = index_.WriterOf(key, e->tag);
@@ -115,7 +115,8 @@ class ConvergenceChecker {
     if (!never && final_.converged_ns - final_.healed_ns <= final_.limit_ns) {
       return;
     }
-    Finding finding{.kind = "late-convergence", .at_ns = final_.healed_ns};
+    Finding finding{.kind = FindingKind::kLateConvergence,
+                    .at_ns = final_.healed_ns};
     finding.faults = LastFaults();
     finding.AddSentence("The load and all faults ended at ",
                         TimestampText(final_.healed_ns), "; ",
@@ -150,7 +151,7 @@ class ConvergenceChecker {
       result_.summary = absl::StrCat(
           result_.violations, " of ", PluralizedCount(result_.coverage, "key"),
           result_.violations == 1 ? " differs" : " differ");
-      if (result_.findings[0].kind == "late-convergence") {
+      if (result_.findings[0].kind == FindingKind::kLateConvergence) {
         result_.summary = final_.converged_ns == kNeverNs
                               ? "convergence was not observed"
                               : absl::StrCat(DurationText(final_.converged_ns -

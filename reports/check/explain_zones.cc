@@ -84,7 +84,7 @@ class ConflictExplainer {
   }
 
   void ExplainNeverWritten(const Conflict& conflict) {
-    finding_.kind = "phantom";
+    finding_.kind = FindingKind::kPhantom;
     SetOps(conflict.a_called_op, conflict.a_write);
     IncludeOp(conflict.a_called_op);
     const Operation& op = history_.op(conflict.a_called_op);
@@ -108,7 +108,7 @@ class ConflictExplainer {
   }
 
   void ExplainWrongValue(const Conflict& conflict) {
-    finding_.kind = "phantom";
+    finding_.kind = FindingKind::kPhantom;
     SetOps(conflict.a_called_op, conflict.a_write);
     IncludeOp(conflict.a_write);
     IncludeOp(conflict.a_called_op);
@@ -125,7 +125,7 @@ class ConflictExplainer {
   }
 
   void ExplainFutureRead(const Conflict& conflict) {
-    finding_.kind = "phantom";
+    finding_.kind = FindingKind::kPhantom;
     SetOps(conflict.a_called_op, conflict.a_write);
     IncludeOp(conflict.a_called_op);
     IncludeOp(conflict.a_write);
@@ -138,7 +138,7 @@ class ConflictExplainer {
   }
 
   void ExplainWrongRefusal(const Conflict& conflict) {
-    finding_.kind = "wrong-refusal";
+    finding_.kind = FindingKind::kWrongRefusal;
     SetOps(conflict.a_called_op, conflict.a_write);
     IncludeOp(conflict.a_called_op);
     IncludeOp(conflict.a_write);
@@ -151,7 +151,7 @@ class ConflictExplainer {
   }
 
   void ExplainLostUpdate(const Conflict& conflict) {
-    finding_.kind = "lost-update";
+    finding_.kind = FindingKind::kLostUpdate;
     SetOps(conflict.a_called_op, conflict.b_called_op);
     IncludeOp(conflict.a_write);
     IncludeOp(conflict.b_called_op);
@@ -168,7 +168,7 @@ class ConflictExplainer {
   }
 
   void ExplainCasCycle(const Conflict& conflict) {
-    finding_.kind = "non-linearizable";
+    finding_.kind = FindingKind::kNonLinearizable;
     SetOps(conflict.a_called_op, kNoOp);
     IncludeOp(conflict.a_write);
     IncludeOp(conflict.a_called_op);
@@ -216,8 +216,8 @@ class ConflictExplainer {
   // If several writes were lost, the read should have seen the last of them.
   void PreferLastLostWrite(Conflict* c) const {
     const auto is_lost = [&](OpIndex write) {
-      return write != kNoOp &&
-             Classify(index_, c->a_called_op, write).kind == "lost-ack";
+      return write != kNoOp && Classify(index_, c->a_called_op, write).kind ==
+                                   FindingKind::kLostAck;
     };
     if (c->within_cas_chain || c->a_called_op == kNoOp ||
         !history_.op(c->a_called_op).ObservesVersion() || !is_lost(c->b_write))

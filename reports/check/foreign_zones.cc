@@ -26,7 +26,7 @@ class ZoneExplainer {
       : history_(history), ops_(ops) {}
 
   Finding Explain(const Conflict& conflict) {
-    finding_.kind = "non-linearizable";
+    finding_.kind = FindingKind::kNonLinearizable;
     switch (conflict.kind) {
       case ConflictKind::kNeverWritten:
         finding_.AddSentence(

@@ -106,7 +106,7 @@ Finding Explain(const HistoryIndex& index, KeyId key,
   const History& history = index.history();
   const OpIndex failed = shrunk.failure.failed_source_id;
   const Operation& op = history.op(failed);
-  Finding finding{.kind = "non-linearizable", .key = key};
+  Finding finding{.kind = FindingKind::kNonLinearizable, .key = key};
   finding.proof_op = failed;
   for (const SearchOp& shown : shrunk.ops)
     finding.ops.push_back(shown.source_id);

@@ -22,7 +22,7 @@ class LinearizableChecker {
                       const LinearizableOptions& options)
       : index_(index), options_(options), zones_(index) {
     result_.name = "linearizable";
-    result_.id = "linearizable";
+    result_.id = kLinearizableCheck;
     budget_left_ = options.search;
   }
 
@@ -74,7 +74,7 @@ class LinearizableChecker {
     const History& history = index_.history();
     const Operation& write = history.op(missed.write);
     const Operation& read = history.op(missed.read);
-    Finding finding{.kind = "stale-read", .key = read.key};
+    Finding finding{.kind = FindingKind::kStaleRead, .key = read.key};
     finding.ops = {missed.write, missed.read};
     finding.proof_op = missed.read;
     finding.missed_write = missed.write;

@@ -34,7 +34,7 @@ class LostAckChecker {
         weak_quorums_(weak_quorums),
         order_checked_(order_checked) {
     result_.name = "no acknowledged write lost";
-    result_.id = "lost-acks";
+    result_.id = kLostAcksCheck;
     result_.method = "final state + later operations";
     const FinalState& end = history_.final_state();
     for (const FinalReplica& replica : end.replicas) {
@@ -325,7 +325,7 @@ class LostAckChecker {
 
   Finding Explain(OpIndex lost, OpIndex proof) const {
     const Operation& write = history_.op(lost);
-    Finding finding{.kind = "lost-ack", .key = write.key};
+    Finding finding{.kind = FindingKind::kLostAck, .key = write.key};
     finding.missed_write = lost;
     finding.proof_op = proof;
     finding.ops.push_back(lost);
@@ -342,7 +342,7 @@ class LostAckChecker {
     finding.AddSentence(ProofText(write, proof));
     if (proof != kNoOp && history_.op(proof).ObservesVersion()) {
       if (const auto stale = FindStaleReplica(index_, proof, lost)) {
-        finding.kind = "stale-read";
+        finding.kind = FindingKind::kStaleRead;
         finding.cause_sentence_index = finding.explanation.size();
         finding.AddSentence(stale->evidence);
       }

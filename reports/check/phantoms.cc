@@ -19,7 +19,7 @@ class PhantomChecker {
         history_(index.history()),
         effects_may_be_undone_(effects_may_be_undone) {
     result_.name = "no phantom value";
-    result_.id = "phantoms";
+    result_.id = kPhantomsCheck;
     result_.method = "tags";
   }
 
@@ -109,7 +109,7 @@ class PhantomChecker {
       ++undone_;
       return;
     }
-    Finding finding{.kind = "phantom", .key = entry.key};
+    Finding finding{.kind = FindingKind::kPhantom, .key = entry.key};
     finding.missed_write = made ? writer : index_.FindOpById(entry.tag);
     if (finding.missed_write != kNoOp)
       finding.ops.push_back(finding.missed_write);

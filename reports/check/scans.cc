@@ -222,7 +222,7 @@ class ScanChecker {
               MayHaveCounted(false, scan, key, keys.since, part.at, fresh);
           if (!in && !out) {
             return AddScanFinding(
-                scan, {.kind = "stale-scan"},
+                scan, {.kind = FindingKind::kStaleScan},
                 absl::StrCat("counted ", KeyText(history_, key),
                              " in a stale state"),
                 kScanFreshnessRule);
@@ -237,7 +237,7 @@ class ScanChecker {
     if (least <= *scan.count && *scan.count <= most) return;
     const bool low = *scan.count < least;
     AddScanFinding(
-        scan, {.kind = "wrong-count"},
+        scan, {.kind = FindingKind::kWrongCount},
         absl::StrCat(
             "counted ", PluralizedCount(*scan.count, "key"), ", but at ",
             low ? "least " : "most ", low ? least : most,
@@ -452,8 +452,8 @@ class ScanChecker {
     }
     const auto pair = FindContradiction(fits);
     const KeyId bad = pair ? pair->second->key : MismatchedKey(fits, part.at);
-    Finding finding{.kind = "torn-scan", .key = bad};
-    if (stale) finding.kind = "stale-scan";
+    Finding finding{.kind = FindingKind::kTornScan, .key = bad};
+    if (stale) finding.kind = FindingKind::kStaleScan;
     AddOps(scan, bad, &finding);
     if (pair) AddOps(scan, pair->first->key, &finding);
     CompleteFinding(history_, &finding);
@@ -519,15 +519,16 @@ class ScanChecker {
   // Always returns false.
   bool AddMalformed(const Scan& scan, Slice what) {
     AddScanFinding(
-        scan, {.kind = "malformed-scan"}, what,
+        scan, {.kind = FindingKind::kMalformedScan}, what,
         "Violated property: a scan reads each key of its range once, and "
         "returns the matching rows in order, up to its limit.");
     return false;
   }
 
   void AddPhantom(const Scan& scan, const ScanRow& row) {
-    Finding finding{
-        .kind = "phantom", .key = row.key, .proof_op_ids = {scan.op_id}};
+    Finding finding{.kind = FindingKind::kPhantom,
+                    .key = row.key,
+                    .proof_op_ids = {scan.op_id}};
     CompleteFinding(history_, &finding);
     finding.at_ns = scan.return_ns;
     finding.explanation = {

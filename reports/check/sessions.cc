@@ -27,24 +27,25 @@ enum Guarantee : std::size_t {
 struct GuaranteeTexts {
   const char* name;
   const char* id;
-  const char* kind;
+  FindingKind kind;
   const char* rule;
   const char* untested;  // shown if nothing could have failed
 };
 
 constexpr std::array<GuaranteeTexts, kGuarantees> kGuaranteeTexts = {{
-    {"read-your-writes", "read-your-writes", "read-your-writes",
+    {"read-your-writes", "read-your-writes", FindingKind::kReadYourWrites,
      "Violated property: a session sees its own writes.",
      "no client read a key after writing it"},
-    {"monotonic reads", "monotonic-reads", "non-monotonic-read",
+    {"monotonic reads", "monotonic-reads", FindingKind::kNonMonotonicRead,
      "Violated property: a session never reads an older version than it has "
      "already seen.",
      "no client read a key again after seeing a value"},
-    {"monotonic writes", "monotonic-writes", "reordered-writes",
+    {"monotonic writes", "monotonic-writes", FindingKind::kReorderedWrites,
      "Violated property: a session's writes become visible in the order it "
      "issued them.",
      "no client read a key after seeing a later write by the key's writer"},
-    {"writes-follow-reads", "writes-follow-reads", "reordered-writes",
+    {"writes-follow-reads", "writes-follow-reads",
+     FindingKind::kReorderedWrites,
      "Violated property: a session that sees a write also sees what its writer "
      "had seen.",
      "no client read a key after seeing a write by another reader of that key"},

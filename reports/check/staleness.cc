@@ -189,7 +189,7 @@ ReadAge MeasureScan(const HistoryIndex& index, const WritesByName& by_name,
 Finding ExplainScan(const History& history, const ReadAge& age,
                     const std::string& rule) {
   const Operation& write = history.op(age.missed_write);
-  Finding finding{.kind = "stale-scan", .key = write.key};
+  Finding finding{.kind = FindingKind::kStaleScan, .key = write.key};
   finding.ops = {age.missed_write};
   CompleteFinding(history, &finding);
   finding.at_ns = age.scan->return_ns;
@@ -315,7 +315,7 @@ CheckResult CheckRegular(const HistoryIndex& index,
 CheckResult CheckStaleness(const HistoryIndex& index,
                            const std::vector<ReadAge>& ages,
                            const StalenessBound& bound) {
-  CheckResult result{.name = "bounded staleness", .id = "staleness"};
+  CheckResult result{.name = "bounded staleness", .id = kStalenessCheck};
   result.method = "real-time order";
   result.coverage = result.steps = ages.size();
   for (const ReadAge& age : ages) {

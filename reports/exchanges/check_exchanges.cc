@@ -48,7 +48,7 @@ CheckResult CheckProtocol(const History& history) {
   const Message& message = history.message_log().messages[error.message];
   if (error.silent) {
     FindingBuilder(&history,
-                   {.kind = "no-init",
+                   {.kind = FindingKind::kNoInit,
                     .title = message.to + " does not respond at startup"})
         .MarkCall(error.message)
         .AddSentence(message.to, " received ", Excerpt(message.text), ", and ",
@@ -64,7 +64,7 @@ CheckResult CheckProtocol(const History& history) {
   }
   if (const Exchange* const call =
           CallWithWrongResponseType(history, message)) {
-    FindingBuilder(&history, {.kind = "wrong-response",
+    FindingBuilder(&history, {.kind = FindingKind::kWrongResponse,
                               .title = message.from +
                                        " sent the result of another request"})
         .MarkCall(call->request_message.value_or(error.message))
@@ -87,7 +87,7 @@ CheckResult CheckProtocol(const History& history) {
     absl::StrAppend(&line, " ", Excerpt(part));
   }
   FindingBuilder(&history,
-                 {.kind = "malformed-message",
+                 {.kind = FindingKind::kMalformedMessage,
                   .title = message.from + " wrote a malformed message"})
       .MarkCall(error.message)
       .AddSentence(message.from, " wrote this line to stdout:", line,
@@ -134,7 +134,7 @@ CheckResult CheckAgreement(const History& history) {
     const auto [old, first] = facts.try_emplace(name, value, i).first->second;
     if (old == value) continue;
     FindingBuilder(&history,
-                   {.kind = "disagreement",
+                   {.kind = FindingKind::kDisagreement,
                     .title = Excerpt(name) + " has conflicting values"})
         .MarkCall(first)
         .MarkCall(i)

@@ -55,7 +55,7 @@ std::vector<CollectionCall> ToCollectionCalls(const CallsOfType& calls) {
   return all;
 }
 
-FindingBuilder StartFinding(const CallsOfType& calls, const char* kind,
+FindingBuilder StartFinding(const CallsOfType& calls, FindingKind kind,
                             std::string title) {
   return FindingBuilder(&calls.history(),
                         {.kind = kind, .title = std::move(title)});
@@ -77,7 +77,7 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   const Exchange& read = calls[anomaly.call];
   const std::string element = Excerpt(anomaly.element);
   if (anomaly.kind == AnomalyKind::kPhantom) {
-    return StartFinding(calls, "phantom",
+    return StartFinding(calls, FindingKind::kPhantom,
                         "a read returned a value that no client sent")
         .DescribeCall(read)
         .AddSentence("No client had sent ", element, ".")
@@ -85,7 +85,7 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   }
   const Exchange& add = calls[anomaly.add];
   if (anomaly.kind == AnomalyKind::kDirty) {
-    return StartFinding(calls, "dirty-read",
+    return StartFinding(calls, FindingKind::kDirtyRead,
                         "a read returned a value whose add was refused")
         .DescribeCall(add)
         .DescribeCall(read)
@@ -94,7 +94,7 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
   const Slice server = ServerName(calls.history(), read);
   if (anomaly.kind == AnomalyKind::kStale) {
     return StartFinding(
-               calls, "stale-read",
+               calls, FindingKind::kStaleRead,
                absl::StrCat("a read from ", server, " is missing ", element))
         .DescribeCall(calls[anomaly.evidence])
         .DescribeCall(read)
@@ -103,7 +103,7 @@ void AddSetFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
             result);
   }
   FindingBuilder proof = StartFinding(
-      calls, "lost-ack",
+      calls, FindingKind::kLostAck,
       absl::StrCat("the final read from ", server, " is missing ", element));
   proof.DescribeCall(add);
   if (!add.ok()) proof.DescribeCall(calls[anomaly.evidence]);
@@ -123,7 +123,7 @@ void CheckEarlyReads(const CallsOfType& calls, CheckResult* result) {
   for (const auto& [index, possible, fresh] : AnalyzeCounter(model)) {
     const std::int64_t sum = model[index].number;
     if (possible.Has(sum)) continue;
-    return StartFinding(calls, "wrong-sum",
+    return StartFinding(calls, FindingKind::kWrongSum,
                         absl::StrCat("a read returned ", sum,
                                      ", which is not a possible sum"))
         .DescribeCall(calls[index])
@@ -141,7 +141,7 @@ void CheckFreshSums(const CallsOfType& calls, CheckResult* result) {
     const std::int64_t sum = model[index].number;
     if (fresh.Has(sum)) continue;
     StartFinding(
-        calls, "stale-read",
+        calls, FindingKind::kStaleRead,
         absl::StrCat("a read from ", ServerName(calls.history(), calls[index]),
                      " misses an acknowledged add"))
         .DescribeCall(calls[index])
@@ -162,18 +162,21 @@ void AddQueueFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
                      CheckResult* result) {
   const Exchange& dequeue = calls[anomaly.call];
   if (anomaly.kind == AnomalyKind::kPhantom) {
-    StartFinding(calls, "phantom", "a dequeued element was never enqueued")
+    StartFinding(calls, FindingKind::kPhantom,
+                 "a dequeued element was never enqueued")
         .DescribeCall(dequeue)
         .FinishWithRule("a queue returns only elements that were enqueued",
                         result);
   } else if (anomaly.kind == AnomalyKind::kDirty) {
-    StartFinding(calls, "dirty-read", "a refused element was dequeued")
+    StartFinding(calls, FindingKind::kDirtyRead,
+                 "a refused element was dequeued")
         .DescribeCall(calls[anomaly.add])
         .DescribeCall(dequeue)
         .FinishWithRule(kRefusalRule, result);
   } else if (anomaly.kind == AnomalyKind::kDuplicate &&
              calls.history().requirements().fresh_reads) {
-    StartFinding(calls, "duplicate-apply", "an element was dequeued twice")
+    StartFinding(calls, FindingKind::kDuplicateApply,
+                 "an element was dequeued twice")
         .DescribeCall(calls[anomaly.evidence])
         .DescribeCall(dequeue)
         .AddSentence(
@@ -185,7 +188,7 @@ void AddQueueFinding(const CallsOfType& calls, const ElementAnomaly& anomaly,
 
 void AddQueueLoss(const CallsOfType& calls, const QueueAnalysis& facts,
                   CheckResult* result) {
-  StartFinding(calls, "lost-ack",
+  StartFinding(calls, FindingKind::kLostAck,
                "an acknowledged element is missing from the queue")
       .DescribeCall(calls[facts.anomalies.back().add])
       .DescribeCall(calls[facts.last_final_call])
@@ -259,7 +262,7 @@ CheckResult CheckCounter(const CallsOfType& calls) {
     if (read >= low && read <= high && unsure.contains(read - sure)) continue;
     FindingBuilder proof(
         &calls.history(),
-        {.kind = "wrong-sum",
+        {.kind = FindingKind::kWrongSum,
          .title =
              absl::StrCat(ServerName(calls.history(), call),
                           " has the final value ", read, ", expected ", sure)});

@@ -63,7 +63,7 @@ void CheckExclusion(const History& history, std::vector<Attempt> grants,
   const Attempt* holder = nullptr;
   for (const Attempt& grant : grants) {
     if (holder != nullptr && grant.acquire->return_seq < holder->HeldUntil()) {
-      FindingBuilder(&history, {.kind = "mutual-exclusion",
+      FindingBuilder(&history, {.kind = FindingKind::kMutualExclusion,
                                 .title = "two clients held a lock at once"})
           .DescribeCall(*holder->acquire)
           .DescribeCall(*grant.acquire)
@@ -94,7 +94,7 @@ std::uint64_t CheckRefusals(const History& history,
     if (refused && !overtaken && in_the_way_until < call.call_seq &&
         history.requirements().fresh_reads) {
       FindingBuilder proof(&history,
-                           {.kind = "stale-read",
+                           {.kind = FindingKind::kStaleRead,
                             .title = "a request for a free lock was refused"});
       if (last_release != nullptr) proof.DescribeCall(*last_release);
       proof.DescribeCall(call)

@@ -85,9 +85,9 @@ class LogChecker {
     Entry& entry =
         log.entries.try_emplace(offset, Entry{message, &call}).first->second;
     if (entry.message != message) {
-      StartFinding(
-          {.kind = "offset-conflict", .title = "an offset has two messages"},
-          key)
+      StartFinding({.kind = FindingKind::kOffsetConflict,
+                    .title = "an offset has two messages"},
+                   key)
           .DescribeCall(*entry.source)
           .DescribeCall(call)
           .AddSentence("So offset ", offset, " has both ", entry.message,
@@ -97,9 +97,9 @@ class LogChecker {
     const std::int64_t first =
         log.offsets.try_emplace(message, offset).first->second;
     if (first != offset) {
-      StartFinding(
-          {.kind = "duplicate-apply", .title = "a message has two offsets"},
-          key)
+      StartFinding({.kind = FindingKind::kDuplicateApply,
+                    .title = "a message has two offsets"},
+                   key)
           .DescribeCall(*log.entries[first].source)
           .DescribeCall(call)
           .AddSentence("So ", message, " is at both ", first, " and ", offset,
@@ -124,7 +124,7 @@ class LogChecker {
     std::int64_t& last =
         log.last_of.try_emplace(call.client, offset).first->second;
     if (offset < last) {
-      StartFinding({.kind = "reordered-writes",
+      StartFinding({.kind = FindingKind::kReorderedWrites,
                     .title = "a later send got a lower offset"},
                    key)
           .DescribeCall(*log.entries[last].source)
@@ -142,7 +142,7 @@ class LogChecker {
       for (const Json& pair : polled.items[i].items) {
         const auto send = sends.find(IntegerOf(pair.items[1]).value_or(-1));
         if (send == sends.end() || send->second->call_seq > call.return_seq) {
-          StartFinding({.kind = "phantom",
+          StartFinding({.kind = FindingKind::kPhantom,
                         .title = "a message that was never sent appears"},
                        key)
               .DescribeCall(call)
@@ -154,8 +154,9 @@ class LogChecker {
           continue;
         }
         if (send->second->outcome == Outcome::kFail) {
-          StartFinding(
-              {.kind = "dirty-read", .title = "a refused message appears"}, key)
+          StartFinding({.kind = FindingKind::kDirtyRead,
+                        .title = "a refused message appears"},
+                       key)
               .DescribeCall(*send->second)
               .DescribeCall(call)
               .FinishWithRule("a request with a definite error has no effect",
@@ -179,7 +180,7 @@ class LogChecker {
       for (const Json& pair : Member(Member(reply, "msgs"), key).items) {
         const std::int64_t offset = *IntegerOf(pair.items[0]);
         if (first ? offset < last : offset <= last) {
-          StartFinding({.kind = "non-monotonic-read",
+          StartFinding({.kind = FindingKind::kNonMonotonicRead,
                         .title = "a poll returns offsets out of order"},
                        key)
               .DescribeCall(call)
@@ -217,9 +218,9 @@ class LogChecker {
 
   void ReportTruncatedPoll(const std::string& key, std::int64_t offset,
                            const Entry& entry, const Exchange& poll) {
-    const Finding stale{.kind = "stale-read",
+    const Finding stale{.kind = FindingKind::kStaleRead,
                         .title = "a poll misses a recent message"};
-    const Finding lost{.kind = "lost-ack",
+    const Finding lost{.kind = FindingKind::kLostAck,
                        .title = "an acknowledged message is missing"};
     StartFinding(poll.phase == Phase::kFinal ? lost : stale, key)
         .DescribeCall(*entry.source)
@@ -233,9 +234,9 @@ class LogChecker {
 
   void ReportSkippedOffset(const std::string& key, std::int64_t offset,
                            const Entry& entry, const Exchange& poll) {
-    const Finding skipped{.kind = "skipped-offset",
+    const Finding skipped{.kind = FindingKind::kSkippedOffset,
                           .title = "a poll skips a message"};
-    const Finding lost{.kind = "lost-ack",
+    const Finding lost{.kind = FindingKind::kLostAck,
                        .title = "an acknowledged message is missing"};
     StartFinding(entry.polled ? skipped : lost, key)
         .DescribeCall(*entry.source)
@@ -277,9 +278,9 @@ class LogChecker {
       }
       if (open == log.entries.end()) continue;
       if (open->first >= *IntegerMember(offsets, key)) continue;
-      StartFinding(
-          {.kind = "skipped-offset", .title = "a listed offset is too high"},
-          key)
+      StartFinding({.kind = FindingKind::kSkippedOffset,
+                    .title = "a listed offset is too high"},
+                   key)
           .DescribeCall(*open->second.source)
           .DescribeCall(call)
           .AddSentence("No client had committed offset ", open->first, ".")
@@ -297,7 +298,7 @@ class LogChecker {
          ++it) {
       const auto& [offset, entry] = *it;
       if (entry.polled || entry.source->phase == Phase::kFinal) continue;
-      return StartFinding({.kind = "lost-ack",
+      return StartFinding({.kind = FindingKind::kLostAck,
                            .title = "an acknowledged message is missing"},
                           key)
           .DescribeCall(*entry.source)
@@ -319,7 +320,7 @@ class LogChecker {
           missing->second.source->phase == Phase::kFinal) {
         continue;
       }
-      return StartFinding({.kind = "stale-read",
+      return StartFinding({.kind = FindingKind::kStaleRead,
                            .title = "a node never returns a message"},
                           key)
           .DescribeCall(*missing->second.source)
@@ -346,7 +347,8 @@ class LogChecker {
     for (const auto& [commit, offset] : log.commits) {
       if (commit->return_seq > latest->call_seq && listed >= offset) return;
     }
-    StartFinding({.kind = "lost-ack", .title = "a committed offset is missing"},
+    StartFinding({.kind = FindingKind::kLostAck,
+                  .title = "a committed offset is missing"},
                  key)
         .DescribeCall(*latest)
         .DescribeCall(*list)

@@ -91,7 +91,7 @@ void CheckRefusedCompareAndSets(const CallsOfType& calls, CheckResult* result) {
     if (proof == nullptr) continue;
     FindingBuilder(
         &history,
-        {.kind = "wrong-refusal",
+        {.kind = FindingKind::kWrongRefusal,
          .title = "a compare-and-set was refused with an incorrect error"})
         .DescribeCall(*proof->call)
         .DescribeCall(cas)

@@ -28,9 +28,9 @@ CheckResult CheckEcho(const CallsOfType& calls) {
         CanonicalText(Member(ResponseOf(call), "echo"))) {
       continue;
     }
-    FindingBuilder(
-        &calls.history(),
-        {.kind = "wrong-echo", .title = "a response has a different payload"})
+    FindingBuilder(&calls.history(),
+                   {.kind = FindingKind::kWrongEcho,
+                    .title = "a response has a different payload"})
         .DescribeCall(call)
         .FinishWithRule("a response has the same payload as its request",
                         &result);
@@ -51,7 +51,7 @@ CheckResult CheckUniqueIds(const CallsOfType& calls) {
         owners.emplace(CanonicalText(Member(ResponseOf(call), "id")), &call);
     if (is_new) continue;
     FindingBuilder(&calls.history(),
-                   {.kind = "duplicate-id",
+                   {.kind = FindingKind::kDuplicateId,
                     .title = absl::StrCat("two requests got the ID ",
                                           Excerpt(owner->first))})
         .DescribeCall(*owner->second)

@@ -32,7 +32,7 @@ VerdictLine LineOfCheck(const CheckResult& result) {
       } else {
         line.verdict_label = "not guaranteed";
         // Lost writes are never left to a list of labels.
-        if (result.id != "lost-acks") line.kind = VerdictLine::kAllowed;
+        if (result.id != kLostAcksCheck) line.kind = VerdictLine::kAllowed;
       }
       break;
     case CheckStatus::kInconclusive:

@@ -14,8 +14,9 @@ namespace {
 // "G-single-process: a stale read, on :x"
 std::string FindingTitle(const Finding& finding) {
   return absl::StrCat(
-      finding.title.empty() ? finding.kind
-                            : absl::StrCat(finding.kind, ": ", finding.title),
+      finding.title.empty()
+          ? FindingKindName(finding.kind)
+          : absl::StrCat(FindingKindName(finding.kind), ": ", finding.title),
       finding.key_text.empty() ? "" : ", on ", finding.key_text);
 }
 

@@ -17,7 +17,7 @@ using FaultsOf = std::function<std::vector<std::string>(const Finding&)>;
 
 void WriteFinding(const Finding& finding, const OpWriter& write_op,
                   const FaultsOf& faults_of, JsonWriter* json) {
-  json->Object().Field("kind", finding.kind);
+  json->Object().Field("kind", FindingKindName(finding.kind));
   json->Field("key", finding.key_text).Field("at_ns", finding.at_ns);
   json->Field("count", finding.count).Field("counted_all", finding.counted_all);
   if (!finding.lines.empty()) json->List("lines", finding.lines);

@@ -227,14 +227,15 @@ class ShortChecks {
     }
     for (const VerdictLine& line : AllVerdictLines(run)) Add(line);
     for (const CheckResult& check : run.results.checks) {
-      if (check.id == "linearizable" && check.holds() && check.left_out > 0) {
+      if (check.id == kLinearizableCheck && check.holds() &&
+          check.left_out > 0) {
         const std::string label = LineOfCheck(check).label();
         absl::c_replace(
             held_, label,
             absl::StrCat(label, " apart from ",
                          CountWithNoun(check.left_out, "weak read")));
       }
-      if (check.id == "lost-acks" && check.holds() &&
+      if (check.id == kLostAcksCheck && check.holds() &&
           check.verified_writes < check.coverage) {
         not_checked_.push_back(CountWithNoun(
             check.coverage - check.verified_writes, "overwritten write"));

@@ -38,35 +38,37 @@ constexpr KnownCheckLabels kKnownCheckLabels[] = {
 
 // The checks of collections find several kinds of violation.
 constexpr Slice kCollections[] = {"bank", "counter", "queue", "set"};
-constexpr std::pair<Slice, Slice> kCollectionFailures[] = {
-    {"changed-sum", "total balance changed"},
-    {"dirty-read", "refused element returned"},
-    {"duplicate-apply", "element dequeued twice"},
-    {"duplicate-element", "duplicate element"},
-    {"lost-ack", "element lost"},
-    {"lost-balance", "account without a balance"},
-    {"missing-account", "missing account"},
-    {"negative-balance", "negative balance"},
-    {"phantom", "phantom element"},
-    {"stale-read", "stale read"},
-    {"unexpected-account", "unexpected account"},
-    {"wrong-sum", "impossible counter value"}};
+constexpr std::pair<FindingKind, Slice> kCollectionFailures[] = {
+    {FindingKind::kChangedSum, "total balance changed"},
+    {FindingKind::kDirtyRead, "refused element returned"},
+    {FindingKind::kDuplicateApply, "element dequeued twice"},
+    {FindingKind::kDuplicateElement, "duplicate element"},
+    {FindingKind::kLostAck, "element lost"},
+    {FindingKind::kLostBalance, "account without a balance"},
+    {FindingKind::kMissingAccount, "missing account"},
+    {FindingKind::kNegativeBalance, "negative balance"},
+    {FindingKind::kPhantom, "phantom element"},
+    {FindingKind::kStaleRead, "stale read"},
+    {FindingKind::kUnexpectedAccount, "unexpected account"},
+    {FindingKind::kWrongSum, "impossible counter value"}};
 
 }  // namespace
 
 CheckLabels CheckLabelsOf(const CheckResult& check) {
   const std::string& name = check.name;
-  if (!check.findings.empty() && check.findings[0].kind == "late-convergence") {
+  if (!check.findings.empty() &&
+      check.findings[0].kind == FindingKind::kLateConvergence) {
     return {"convergence", name, "did not converge in time"};
   }
-  if (!check.findings.empty() && check.findings[0].kind == "stale-read" &&
-      check.id == "lost-acks") {
+  if (!check.findings.empty() &&
+      check.findings[0].kind == FindingKind::kStaleRead &&
+      check.id == kLostAcksCheck) {
     return {"durability", name, "acknowledged writes missed"};
   }
   if (!check.findings.empty() &&
       absl::c_linear_search(kCollections, Slice(name))) {
     for (const auto& [kind, failure] : kCollectionFailures) {
-      if (kind != Slice(check.findings[0].kind)) continue;
+      if (kind != check.findings[0].kind) continue;
       return {name, name, std::string(failure)};
     }
   }

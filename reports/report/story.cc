@@ -100,12 +100,12 @@ std::string LogPositionsText(const Operation& read, const Operation& write) {
       write.log_position.entry(), " of term ", write.log_position.term, ".");
 }
 
-std::string ErrorLabel(const std::string& kind) {
-  if (kind == "phantom") return "never written";
-  if (kind == "duplicate-apply") return "applied twice";
-  if (kind == "lost-update") return "lost update";
-  if (kind == "wrong-refusal") return "incorrectly refused";
-  if (kind == "dirty-read") return "older than an earlier read";
+std::string ErrorLabel(FindingKind kind) {
+  if (kind == FindingKind::kPhantom) return "never written";
+  if (kind == FindingKind::kDuplicateApply) return "applied twice";
+  if (kind == FindingKind::kLostUpdate) return "lost update";
+  if (kind == FindingKind::kWrongRefusal) return "incorrectly refused";
+  if (kind == FindingKind::kDirtyRead) return "older than an earlier read";
   return "not linearizable";
 }
 
@@ -119,7 +119,7 @@ class StoryBuilder {
     story_.title = finding_.key_text.empty()
                        ? "What happened"
                        : absl::StrCat("What happened to ", finding_.key_text);
-    story_.kind = finding_.kind;
+    story_.kind = FindingKindName(finding_.kind);
     story_.diagram = finding_.diagram;
     story_.error_label = ErrorLabel(finding_.kind);
     story_.proof = finding_.explanation;
@@ -131,8 +131,9 @@ class StoryBuilder {
     AddMultiKeySteps();
     if (finding_.proof_op == kNoOp) AddFinalStep();
     // With two leaders, the second may have begun before the write.
-    const std::int64_t since =
-        finding_.kind == "split-brain" ? from_ : std::max(subject_ns_, from_);
+    const std::int64_t since = finding_.kind == FindingKind::kSplitBrain
+                                   ? from_
+                                   : std::max(subject_ns_, from_);
     for (ReportStep& step : LeaderChangeSteps(report_, since, to_)) {
       story_.steps.push_back(std::move(step));
     }
@@ -208,7 +209,7 @@ class StoryBuilder {
                               .text = Capitalized(finding_.explanation[i]),
                               .operation = place,
                               .weight = ReportStep::kWrong});
-      story_.error_label = finding_.kind;
+      story_.error_label = FindingKindName(finding_.kind);
       from_ = std::min(from_, call.call_ns);
       to_ = std::max(to_, at_ns);
     }
@@ -231,7 +232,7 @@ class StoryBuilder {
       MoveToItsExchange(i, &story_.steps.back());
     }
     // After its first sentence, a divergence only names the writers.
-    step.text = finding_.kind == "divergence" ? said[0]
+    step.text = finding_.kind == FindingKind::kDivergence ? said[0]
                 : said.size() >= 2
                     ? Capitalized(said[said.size() - 2])
                     : "The final state of the replicas shows the violation.";
@@ -383,8 +384,8 @@ std::string ClientObservationText(const History& history,
   if (!ReadsOlderVersion(history, finding)) {
     // The sentences of the checker, without its reason and its rule.
     constexpr std::size_t kMaxSentences = 4;
-    const bool brief =
-        !finding.diagram.rows.empty() || finding.kind == "divergence";
+    const bool brief = !finding.diagram.rows.empty() ||
+                       finding.kind == FindingKind::kDivergence;
     std::string text;
     for (std::size_t i = 0;
          i + 1 < said.size() && i < (brief ? 2 : kMaxSentences); ++i) {

@@ -430,8 +430,8 @@ class ForeignTxnChecker {
                                 TxnLevelName(options_.requested_level), ".");
         result_.AddExample(std::move(one.finding));
       } else {
-        allowed.push_back(
-            absl::StrCat(one.finding.kind, " (", LinesText(one.finding), ")"));
+        allowed.push_back(absl::StrCat(FindingKindName(one.finding.kind), " (",
+                                       LinesText(one.finding), ")"));
       }
     }
     NoteLevels();

@@ -98,7 +98,7 @@ class CollectionChecker {
                                              " must return a set or a vector"));
   }
 
-  void Add(const char* kind, const ForeignCall* call, const std::string& what,
+  void Add(FindingKind kind, const ForeignCall* call, const std::string& what,
            const char* rule) {
     Finding finding{.kind = kind, .key_text = PrintableText(calls_[0].key)};
     if (call != nullptr) {
@@ -188,7 +188,7 @@ class CollectionChecker {
         const Edn& balance = call.value.items[i];
         if (balance.IsNil()) {
           complete = false;
-          Add("lost-balance", &call,
+          Add(FindingKind::kLostBalance, &call,
               absl::StrCat("Account ",
                            PrintableText(EdnText(call.value.items[i - 1])),
                            " has no balance: the database lost it."),
@@ -200,7 +200,7 @@ class CollectionChecker {
         }
         sum += balance.integer;
         if (balance.integer < 0 && !negative_balances_) {
-          Add("negative-balance", &call,
+          Add(FindingKind::kNegativeBalance, &call,
               absl::StrCat(
                   "An account has a balance of ", balance.integer,
                   ". If the bank allows overdrafts, pass --negative-balances."),
@@ -210,7 +210,7 @@ class CollectionChecker {
       if (!complete) continue;
       if (!total) total = sum;
       if (sum == *total) continue;
-      Add("changed-sum", &call,
+      Add(FindingKind::kChangedSum, &call,
           absl::StrFormat(
               "The balances sum to %d, but %s %d.", sum,
               initial_ ? "the initial sum was" : "the first read found",
@@ -289,7 +289,7 @@ class CollectionChecker {
     std::set<std::string> taken_as_empty;
     for (const ForeignCall* read : reads) {
       const auto report = [&](const auto& in, const auto& not_in,
-                              const char* kind, Slice problem) {
+                              FindingKind kind, Slice problem) {
         for (const auto& [account, balance] : in) {
           if (not_in.contains(account)) continue;
           if (may_be_empty.contains(account)) {
@@ -304,8 +304,9 @@ class CollectionChecker {
         }
       };
       const auto balances = Balances(*read);
-      report(first, balances, "missing-account", " is missing, but it is in");
-      report(balances, first, "unexpected-account", " is not in");
+      report(first, balances, FindingKind::kMissingAccount,
+             " is missing, but it is in");
+      report(balances, first, FindingKind::kUnexpectedAccount, " is not in");
     }
     if (taken_as_empty.empty()) return;
     result_.notes.push_back(absl::StrCat(
@@ -416,7 +417,7 @@ class CollectionChecker {
       absl::c_sort(read);
       const auto twice = absl::c_adjacent_find(read);
       if (twice == read.end()) continue;
-      Add("duplicate-element", &calls_[i],
+      Add(FindingKind::kDuplicateElement, &calls_[i],
           absl::StrCat("This read contains ", PrintableText(*twice),
                        " more than once."),
           "a set contains each element once");
@@ -431,7 +432,7 @@ class CollectionChecker {
       const std::string element = PrintableText(anomaly.element);
       if (anomaly.kind != AnomalyKind::kLost &&
           anomaly.kind != AnomalyKind::kStale) {
-        Add("phantom", &read,
+        Add(FindingKind::kPhantom, &read,
             absl::StrCat("No client added ", element,
                          " before this read returned."),
             "the set contains only elements that were added");
@@ -439,7 +440,7 @@ class CollectionChecker {
       }
       const ForeignCall& evidence = calls_[anomaly.evidence];
       if (anomaly.kind == AnomalyKind::kLost) {
-        Add("lost-ack", &evidence,
+        Add(FindingKind::kLostAck, &evidence,
             evidence.f == "add"
                 ? "The last read of the set does not contain it."
                 : "The last read of the set no longer contains " + element +
@@ -451,7 +452,8 @@ class CollectionChecker {
           absl::StrCat("is missing ", element, ", although the ", evidence.f,
                        " at line ", evidence.line, " had completed");
       if (collection_ == Collection::kLinearizableSet) {
-        Add("stale-read", &read, absl::StrCat("This read ", lack, "."),
+        Add(FindingKind::kStaleRead, &read,
+            absl::StrCat("This read ", lack, "."),
             "a read returns every element that was in the set when it began");
       } else if (stale++ == 0) {
         example = absl::StrCat("the read at line ", read.line, " ", lack);
@@ -478,7 +480,8 @@ class CollectionChecker {
                              start + read.fresh_sums.high};
       const absl::int128 sum = (*calls)[read.call].number;
       if (allowed.Has(sum)) continue;
-      Add(read.possible_sums.Has(sum - start) ? "stale-read" : "wrong-sum",
+      Add(read.possible_sums.Has(sum - start) ? FindingKind::kStaleRead
+                                              : FindingKind::kWrongSum,
           &calls_[read.call],
           allowed.low == allowed.high
               ? absl::StrFormat("The expected value is %d.", allowed.low)
@@ -547,7 +550,7 @@ class CollectionChecker {
     for (const ElementAnomaly& anomaly : facts.anomalies) {
       const std::string text = PrintableText(anomaly.element);
       if (anomaly.kind == AnomalyKind::kLost) {
-        Add("lost-ack", &calls_[anomaly.add],
+        Add(FindingKind::kLostAck, &calls_[anomaly.add],
             text +
                 " was enqueued but never dequeued, although the queue was "
                 "drained.",
@@ -557,7 +560,7 @@ class CollectionChecker {
             absl::StrCat(text, " was dequeued more often than enqueued (line ",
                          calls_[anomaly.call].line, ")"));
       } else {
-        Add("phantom", &calls_[anomaly.call],
+        Add(FindingKind::kPhantom, &calls_[anomaly.call],
             text + " was dequeued but never enqueued.",
             "a queue returns only elements that were enqueued");
       }

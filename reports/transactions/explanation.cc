@@ -180,7 +180,7 @@ std::string Explanation::DrawEdge(const Dependency& edge, bool supports) {
 }
 
 Finding Explanation::Finish(Anomaly anomaly, std::uint32_t key) {
-  Finding finding{.kind = std::string(AnomalyName(anomaly)),
+  Finding finding{.kind = FindingKindOf(anomaly),
                   .key = key,
                   .key_text = describer_.KeyName(key),
                   .title = std::string(AnomalyText(anomaly))};

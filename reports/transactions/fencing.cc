@@ -50,8 +50,9 @@ CheckResult CheckFencing(const History& history) {
     // Without an answer, only the token that the writer had read is known.
     const std::int64_t previous = answered ? before->second : access.number;
     if (own->second >= previous) return;
-    Finding finding{
-        .kind = "stale-holder", .key = access.key, .proof_op_ids = {txn.op_id}};
+    Finding finding{.kind = FindingKind::kStaleHolder,
+                    .key = access.key,
+                    .proof_op_ids = {txn.op_id}};
     CompleteFinding(history, &finding);
     finding.at_ns = txn.return_ns;
     finding.explanation = {

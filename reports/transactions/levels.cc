@@ -19,78 +19,84 @@ using enum TxnIsolation;
 using enum TxnOrder;
 
 struct Row {
-  Slice name;
+  FindingKind kind;
   Slice text;
   TxnIsolation isolation;  // the weakest level that forbids it
   TxnOrder order = kNone;
 };
 
 constexpr Row kAnomalyTable[kAnomalyCount] = {
-    {"lost-write", "an acknowledged write that is missing from the last read",
-     kReadAtomic, kRealTime},
-    {"G1a", "a read of a value written by an aborted transaction",
+    {FindingKind::kLostWrite,
+     "an acknowledged write that is missing from the last read", kReadAtomic,
+     kRealTime},
+    {FindingKind::kG1a, "a read of a value written by an aborted transaction",
      kReadCommitted},
-    {"internal", "a transaction that does not see its own write",
+    {FindingKind::kInternal, "a transaction that does not see its own write",
      kReadUncommitted},
-    {"garbage-read", "a read of a value that no transaction wrote",
+    {FindingKind::kGarbageRead, "a read of a value that no transaction wrote",
      kReadUncommitted},
-    {"G1b", "a read of another transaction's intermediate value",
+    {FindingKind::kG1b, "a read of another transaction's intermediate value",
      kReadCommitted},
-    {"future-read", "a read of a value that the same transaction writes later",
+    {FindingKind::kFutureRead,
+     "a read of a value that the same transaction writes later",
      kReadCommitted},
-    {"duplicate-elements", "a list with a duplicate element", kReadUncommitted},
-    {"incompatible-order", "reads of a list in incompatible orders",
+    {FindingKind::kDuplicateElements, "a list with a duplicate element",
+     kReadUncommitted},
+    {FindingKind::kIncompatibleOrder, "reads of a list in incompatible orders",
      kReadCommitted},
-    {"non-repeatable-read",
+    {FindingKind::kNonRepeatableRead,
      "a transaction that read different values for the same key", kReadAtomic},
-    {"lost-update", "an update that overwrote another one without seeing it",
+    {FindingKind::kLostUpdate,
+     "an update that overwrote another one without seeing it",
      kReadUncommitted},
-    {"lost-update", "an update that overwrote another one without seeing it",
-     kSnapshot},
-    {"fractured-read", "a transaction that saw only some of another's writes",
-     kReadAtomic},
-    {"stale-read-process", "a client that does not see its own earlier write",
-     kReadAtomic, kSession},
-    {"stale-read-realtime",
+    {FindingKind::kLostUpdate,
+     "an update that overwrote another one without seeing it", kSnapshot},
+    {FindingKind::kFracturedRead,
+     "a transaction that saw only some of another's writes", kReadAtomic},
+    {FindingKind::kStaleReadProcess,
+     "a client that does not see its own earlier write", kReadAtomic, kSession},
+    {FindingKind::kStaleReadRealtime,
      "a read that misses a write committed before it began", kReadAtomic,
      kRealTime},
-    {"causality-violation", "a read that sees an effect, but not its cause",
-     kCausal},
-    {"causality-violation-process",
+    {FindingKind::kCausalityViolation,
+     "a read that sees an effect, but not its cause", kCausal},
+    {FindingKind::kCausalityViolationProcess,
      "a read that misses a causal dependency of its session", kCausal,
      kSession},
-    {"causality-violation-realtime",
+    {FindingKind::kCausalityViolationRealtime,
      "a read that misses a write observed before it began", kCausal, kRealTime},
-    {"G0", "a cycle of write dependencies", kReadUncommitted},
-    {"G0-process", "writes that contradict session order", kReadUncommitted,
-     kSession},
-    {"G0-realtime", "writes that contradict real-time order", kReadUncommitted,
-     kRealTime},
-    {"G1c", "circular information flow between transactions", kReadCommitted},
-    {"G1c-process", "a read that contradicts session order", kReadCommitted,
-     kSession},
-    {"G1c-realtime", "a read that contradicts real-time order", kReadCommitted,
-     kRealTime},
-    {"G-single", "a transaction that read an inconsistent snapshot (read skew)",
-     kSnapshot},
-    {"G-single-process",
+    {FindingKind::kG0, "a cycle of write dependencies", kReadUncommitted},
+    {FindingKind::kG0Process, "writes that contradict session order",
+     kReadUncommitted, kSession},
+    {FindingKind::kG0Realtime, "writes that contradict real-time order",
+     kReadUncommitted, kRealTime},
+    {FindingKind::kG1c, "circular information flow between transactions",
+     kReadCommitted},
+    {FindingKind::kG1cProcess, "a read that contradicts session order",
+     kReadCommitted, kSession},
+    {FindingKind::kG1cRealtime, "a read that contradicts real-time order",
+     kReadCommitted, kRealTime},
+    {FindingKind::kGSingle,
+     "a transaction that read an inconsistent snapshot (read skew)", kSnapshot},
+    {FindingKind::kGSingleProcess,
      "a client that misses a write that it made or saw earlier", kSnapshot,
      kSession},
-    {"G-single-realtime",
+    {FindingKind::kGSingleRealtime,
      "a read that misses a write committed before it began", kSnapshot,
      kRealTime},
-    {"G-nonadjacent",
+    {FindingKind::kGNonadjacent,
      "transactions that saw two updates in different orders (long fork)",
      kSnapshot},
-    {"G-nonadjacent-process", "a long fork that involves session order",
-     kSnapshot, kSession},
-    {"G-nonadjacent-realtime", "a long fork that involves real-time order",
-     kSnapshot, kRealTime},
-    {"G2-item", "transactions that missed each other's writes (write skew)",
+    {FindingKind::kGNonadjacentProcess,
+     "a long fork that involves session order", kSnapshot, kSession},
+    {FindingKind::kGNonadjacentRealtime,
+     "a long fork that involves real-time order", kSnapshot, kRealTime},
+    {FindingKind::kG2Item,
+     "transactions that missed each other's writes (write skew)",
      kRepeatableRead},
-    {"G2-item-process", "write skew that involves session order",
+    {FindingKind::kG2ItemProcess, "write skew that involves session order",
      kRepeatableRead, kSession},
-    {"G2-item-realtime", "write skew that involves real-time order",
+    {FindingKind::kG2ItemRealtime, "write skew that involves real-time order",
      kRepeatableRead, kRealTime},
 };
 
@@ -158,8 +164,12 @@ std::optional<TxnLevel> ParseTxnLevel(Slice name) {
   return std::nullopt;
 }
 
+FindingKind FindingKindOf(Anomaly anomaly) {
+  return anomalies::AnomalyRowOf(anomaly).kind;
+}
+
 Slice AnomalyName(Anomaly anomaly) {
-  return anomalies::AnomalyRowOf(anomaly).name;
+  return FindingKindName(FindingKindOf(anomaly));
 }
 
 Slice AnomalyText(Anomaly anomaly) {

@@ -135,6 +135,7 @@ constexpr Anomaly AnomalyVariant(Anomaly plain, TxnOrder order) {
   return Anomaly(std::size_t(plain) + std::size_t(order));
 }
 
+FindingKind FindingKindOf(Anomaly anomaly);
 // "G-single-realtime".
 Slice AnomalyName(Anomaly anomaly);
 // What the anomaly means, as a phrase: "interleaved writes of transactions".

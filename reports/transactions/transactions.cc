@@ -529,7 +529,8 @@ CheckResult CheckSums(const History& history) {
     if (sum == *txn.expected_sum) continue;
     if (first.empty())
       first = absl::StrCat(", first ", sum, " instead of ", *txn.expected_sum);
-    Finding finding{.kind = "changed-sum", .proof_op_ids = {txn.op_id}};
+    Finding finding{.kind = FindingKind::kChangedSum,
+                    .proof_op_ids = {txn.op_id}};
     if (!txn.accesses.empty()) {
       finding.key = txn.accesses[0].key;
       CompleteFinding(history, &finding);

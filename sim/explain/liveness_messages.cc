@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "engine/base/check.h"
 #include "engine/base/counted.h"
+#include "reports/history/describe.h"
 #include "reports/report/check_labels.h"
 #include "reports/report/format_numbers.h"
 #include "sim/explain/leak_messages.h"
@@ -262,6 +263,13 @@ std::string UnreadyText(const JudgedRun& run, const RuleResult& result) {
   }
   const std::string also =
       others.empty() ? "" : absl::StrCat(" (also ", NodeNames(others), ")");
+  if (first.hang) {
+    return absl::StrCat(
+        NodeName(first.node), also, " served nothing from ",
+        reports::TimestampText(first.hang->since), " until ",
+        first.hang->restarting_fault,
+        " killed it; in a rerun without that fault, it never serves again");
+  }
   if (first.became_ready_late) {
     return absl::StrCat(
         NodeName(first.node), also, " was ready only ",
@@ -499,6 +507,8 @@ reports::CheckLabels LivenessLabels(Rule rule) {
               "healthy node suspected"};
     case Rule::kNoHalt:
       return {"node stability", "no unexpected halt", "unexpected halt"};
+    case Rule::kHeals:
+      return {"healing", "heals completely", "stayed degraded"};
     case Rule::kNoLeak:
       return {"resources", "resources released", "leak"};
     case Rule::kNodeLoss:
@@ -663,6 +673,8 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
                               : ": ",
                           halt.Reason());
     }
+    case Rule::kHeals:
+      return LastingModeText(*result.Get<LastingMode>());
     case Rule::kNoLeak:
       return LeakText(*result.Get<Leak>());
     case Rule::kNodeLoss:

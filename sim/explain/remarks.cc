@@ -20,7 +20,7 @@ bool ShowsViolation(const reports::CheckResult& check, const std::string& id) {
   if (check.status != reports::CheckStatus::kViolated) return false;
   if (check.findings.empty()) return ViolationIdOf(check) == id;
   return absl::c_any_of(check.findings, [&id](const reports::Finding& finding) {
-    return absl::StrCat("safety/", finding.kind) == id;
+    return ViolationIdOf(finding.kind) == id;
   });
 }
 

@@ -16,6 +16,7 @@
 #include "sim/scenario/file/scenario_file.h"
 #include "sim/scenario/names.h"
 #include "sim/triage/signature.h"
+#include "sim/verdict/safety_rules.h"
 
 namespace wringer::sim {
 namespace {
@@ -180,11 +181,13 @@ std::string SeedsText(const Tolerance& tolerance) {
 void ExpectFailure(const ShrinkReport& story, ExpectSpec* expect) {
   expect->violation = story.failure.signature.rule;
   expect->also = story.other_violations;
-  if (story.failure.signature.rule == "safety/lost-ack" ||
+  if (story.failure.signature.rule ==
+          ViolationIdOf(reports::FindingKind::kLostAck) ||
       absl::c_linear_search(story.other_violations, "safety/lost-ack")) {
     expect->lost_acks.reset();
   }
-  if (story.failure.signature.rule == "safety/non-linearizable" &&
+  if (story.failure.signature.rule ==
+          ViolationIdOf(reports::FindingKind::kNonLinearizable) &&
       expect->consistency == Consistency::kLinearizable) {
     expect->consistency.reset();
   }

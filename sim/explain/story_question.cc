@@ -66,7 +66,8 @@ const reports::Finding* AnomalyToReport(const Verdict& verdict) {
   const Violation& principal = *verdict.principal_violation();
   // A wrong sum does not say which transactions conflicted. A cycle does.
   const auto tells_much = [](const Violation& one) {
-    return one.anomaly() != nullptr && one.anomaly()->kind != "changed-sum";
+    return one.anomaly() != nullptr &&
+           one.anomaly()->kind != reports::FindingKind::kChangedSum;
   };
   // A wrong response may follow from a bug in a node, but not from an outage.
   if (tells_much(principal) || !principal.id.starts_with("safety/"))
@@ -135,7 +136,7 @@ StoryQuery StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
   for (const OracleViolation* finding : wrong) {
     if (finding->transaction != 0)
       question.transactions.push_back(finding->transaction);
-    if (finding->rule == "shard-move") {
+    if (finding->rule == ShortName(Rule::kShardMove)) {
       question.incomplete_move_at = finding->at;
     } else if (question.key.empty()) {
       question.key = finding->key;
@@ -147,11 +148,11 @@ StoryQuery StoryQuestionOf(const JudgedRun& run, const Causes* causes) {
   if (!wrong.empty()) {
     question.first_violation_at = wrong[0]->at;
     question.node = wrong[0]->node;
-    question.about_applying = wrong[0]->rule == "log";
-    question.about_replica_state = wrong[0]->rule == "state";
-    question.about_copy_count = wrong[0]->rule == "majority" ||
-                                wrong[0]->rule == "claim" ||
-                                wrong[0]->rule == "promise";
+    question.about_applying = wrong[0]->rule == ShortName(Rule::kLog);
+    question.about_replica_state = wrong[0]->rule == ShortName(Rule::kState);
+    question.about_copy_count = wrong[0]->rule == ShortName(Rule::kMajority) ||
+                                wrong[0]->rule == ShortName(Rule::kClaim) ||
+                                wrong[0]->rule == ShortName(Rule::kPromise);
   }
   // The oracle of conflicts only counts. It names no key.
   if (question.key.empty() && violation.id == Info(Rule::kConflict).id) {

@@ -255,26 +255,26 @@ void AddDroppedExpectations(const Scenario& scenario,
 }
 
 // What went wrong; more specific than the label of the check, if possible.
-std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
-  // By the id of the check, or by the kind of the finding.
-  constexpr std::pair<Slice, Slice> kPhrases[] = {
-      {"lost-ack", "acknowledged write lost"},
-      {"staleness", "bounded staleness exceeded"},
-      {"stale-read", "stale read"},
-      {"dirty-read", "a value was read and then disappeared"},
-      {"split-brain", "two leaders served clients"},
-      {"phantom", "read of a value that was never written"},
-      {"duplicate-apply", "request applied twice"},
-      {"phantoms", "read of a value that was never written"},
-      {"late-convergence", "replicas converged too late"},
-      {"convergence", "replicas differ"},
-      {"early-expiry", "value expired too early"},
-      {"late-expiry", "value read after its expiry time"},
-      {"revived-value", "expired value reappeared"},
-      {"no-expiry", "expired value was never deleted"},
-      {"no-purge", "tombstone was never purged"}};
-  for (const auto& [name, phrase] : kPhrases) {
-    if (name == kind || name == check.id) return std::string(phrase);
+std::string FailurePhrase(const reports::CheckResult& check,
+                          reports::FindingKind kind) {
+  using enum reports::FindingKind;
+  constexpr std::pair<reports::FindingKind, Slice> kPhrases[] = {
+      {kLostAck, "acknowledged write lost"},
+      {kStaleRead, "stale read"},
+      {kDirtyRead, "a value was read and then disappeared"},
+      {kSplitBrain, "two leaders served clients"},
+      {kPhantom, "read of a value that was never written"},
+      {kDuplicateApply, "request applied twice"},
+      {kLateConvergence, "replicas converged too late"},
+      {kEarlyExpiry, "value expired too early"},
+      {kLateExpiry, "value read after its expiry time"},
+      {kRevivedValue, "expired value reappeared"},
+      {kNoExpiry, "expired value was never deleted"},
+      {kNoPurge, "tombstone was never purged"}};
+  for (const auto& [known, phrase] : kPhrases) {
+    if (known == kind &&
+        (kind == kLostAck || check.id != reports::kStalenessCheck))
+      return std::string(phrase);
   }
   return reports::CheckLabelsOf(check).violated_text;
 }
@@ -282,7 +282,8 @@ std::string FailurePhrase(const reports::CheckResult& check, Slice kind) {
 // Empty unless the finding is a phantom whose value some client did send.
 std::string PhantomPhrase(const reports::History& history,
                           const reports::Finding& finding) {
-  if (finding.kind != "phantom" || finding.missed_write == reports::kNoOp)
+  if (finding.kind != reports::FindingKind::kPhantom ||
+      finding.missed_write == reports::kNoOp)
     return "";
   const reports::Operation& write = history.op(finding.missed_write);
   if (write.key != finding.key) return "read of another key's value";

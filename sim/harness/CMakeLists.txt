@@ -11,6 +11,7 @@ wringer_library(
     liveness/fair_world.cc
     liveness/fault_rerun.cc
     liveness/halts.cc
+    liveness/hidden_hangs.cc
     liveness/observe.cc
     liveness/outage_facts.cc
     liveness/service_periods.cc

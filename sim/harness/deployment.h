@@ -180,6 +180,9 @@ class Deployment {
   virtual std::optional<std::string> WhyNotReady(NodeId) const {
     return std::nullopt;
   }
+  // True if a check of the healed system needs the clients to go on. It must
+  // become false after a limited time.
+  virtual bool NeedsMoreLoad() { return false; }
   // Runs the world after the clients have stopped, until the system is idle.
   virtual void AwaitConvergence() = 0;
   // Runs the world after the final reads, and fills in

@@ -183,6 +183,14 @@ struct Degradation {
   std::size_t serving_nodes_in_control = 0;
 };
 
+// A node that stays out of service in a rerun without the fault that restarted
+// it (hidden_hangs.h).
+struct HiddenHang {
+  NodeId node;
+  Nanos since = 0;
+  std::string restarting_fault;  // its id
+};
+
 // A node that did not return to service after the faults, or did so too late.
 struct UnreadyNode {
   NodeId node;                     // kNoNode: the system as a whole
@@ -190,6 +198,7 @@ struct UnreadyNode {
   Nanos waited = 0;                // since the faults were healed
   bool became_ready_late = false;  // it did become ready, after `waited`
   std::optional<Degradation> degradation{};  // in place of `why`
+  std::optional<HiddenHang> hang{};          // likewise
 };
 
 struct FinalReadFacts {
@@ -277,6 +286,7 @@ struct LivenessFacts {
   std::vector<std::string> locked_keys;
 
   ControlRun control_run;
+  std::vector<HiddenHang> hidden_hangs;
 };
 
 }  // namespace wringer::sim

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "engine/base/degraded_mode.h"
 #include "engine/base/group.h"
 #include "engine/base/types.h"
 #include "sim/scenario/rules/rules.h"
@@ -35,7 +36,10 @@ struct Leak {
     kLocks,
     kSnapshots,  // partly received
     kSessions,
-    kFiles,  // of the storage engine
+    kReadViews,
+    kMaintenanceWork,  // 1 if a checkpoint or compaction is due
+    kFiles,            // of the storage engine
+    kUnusedBytes,      // inside those files
     kLogBytes,
     kFibers,
     kTimers,
@@ -45,6 +49,15 @@ struct Leak {
   Kind kind = Kind::kRequests;
   std::uint64_t amount = 0;
   std::uint64_t limit = 0;
+};
+
+// A degraded mode that lasted although its cause had ended.
+struct LastingMode {
+  NodeId node;
+  std::uint32_t group = 0;  // 0: the only group
+  DegradedMode mode;
+  Nanos from = 0;  // since the load began
+  Nanos to = 0;
 };
 
 // What the oracles of a run did with one rule.

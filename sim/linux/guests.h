@@ -398,6 +398,9 @@ class Guests {
                                   std::uint64_t key) = 0;
   // True if a guest accepts TCP connections on this port of the node.
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
+  // How often the node has stopped listening there. REQUIRES: it is up.
+  virtual std::uint64_t CountClosings(NodeId node,
+                                      std::uint16_t port) const = 0;
   // Resets the node's TCP connections with others, and returns their number.
   virtual std::size_t ResetConnections(NodeId node) = 0;
 

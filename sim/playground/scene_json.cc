@@ -104,7 +104,7 @@ std::set<Tag> LostWrites(const sim::RunToReport& run) {
     }
   }
   for (const reports::CheckResult& check : run.verdict.checks) {
-    if (check.id != "lost-acks") continue;
+    if (check.id != reports::kLostAcksCheck) continue;
     for (const reports::Finding& finding : check.findings) {
       if (finding.missed_write == reports::kNoOp) continue;
       lost.insert(history.op(finding.missed_write).op_id);

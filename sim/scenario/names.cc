@@ -168,45 +168,45 @@ const FlagNames<SessionGuarantees>& FlagsOf<SessionGuarantees>() {
 namespace wringer::sim {
 namespace {
 
-// Checks find these violations in the history.
+// Checks find these violations in the history of a run. They are explained in
+// reports/check/finding_kinds.def.
 constexpr Slice kHistoryViolations[] = {
-    "safety/lost-ack",            // an acknowledged write is lost
-    "safety/stale-read",          // a value older than the read level allows
-    "safety/dirty-read",          // a value whose write failed
-    "safety/phantom",             // a value that no client wrote
-    "safety/split-brain",         // two nodes answered as leaders at once
-    "safety/lost-update",         // a compare-and-set overwrote a newer value
-    "safety/wrong-refusal",       // a valid compare-and-set was refused
-    "safety/non-linearizable",    // no order explains the history
-    "safety/duplicate-apply",     // one request took effect twice
-    "safety/read-your-writes",    // a session does not see its own writes
-    "safety/non-monotonic-read",  // a session goes back to an older value
-    "safety/reordered-writes",    // writes seen in another order than made
-    "safety/torn-scan",           // a scan shows several points in time
-    "safety/stale-scan",          // a scan misses an earlier acknowledged write
-    "safety/malformed-scan",      // wrong order, range, limit or filter
-    "safety/wrong-count",         // not the number of the matching keys
-    "safety/changed-sum",         // transfers made or lost money
-    "safety/early-expiry",        // a value expired before its time
-    "safety/late-expiry",         // a value was read after its time
-    "safety/revived-value",       // a value was read again after it had expired
-    "safety/no-expiry",           // an expired value was never deleted
-    "safety/no-purge",          // a deleted or expired key takes space for ever
-    "safety/stale-holder",      // a former holder of a lock had an effect
-    "safety/conflict",          // regions dropped a write that they must keep
-    "safety/divergence",        // replicas differ at the end
-    "safety/late-convergence",  // replicas converged later than allowed
-    // Of operations that are recorded with their values:
-    "safety/malformed-message",  // a line is no message, or a wrong reply
-    "safety/wrong-response",     // a client got the result of another request
-    "safety/no-init",            // a node does not answer `init`
-    "safety/disagreement",       // two statements of one fact differ
-    "safety/wrong-echo",         // another payload came back
-    "safety/duplicate-id",       // two requests got one id
-    "safety/wrong-sum",          // a counter is not the sum of its adds
-    "safety/offset-conflict",    // one offset of a log has two messages
-    "safety/skipped-offset",     // a poll leaves a message out
-    "safety/mutual-exclusion",   // two clients hold one lock at once
+    "safety/lost-ack",
+    "safety/stale-read",
+    "safety/dirty-read",
+    "safety/phantom",
+    "safety/split-brain",
+    "safety/lost-update",
+    "safety/wrong-refusal",
+    "safety/non-linearizable",
+    "safety/duplicate-apply",
+    "safety/read-your-writes",
+    "safety/non-monotonic-read",
+    "safety/reordered-writes",
+    "safety/torn-scan",
+    "safety/stale-scan",
+    "safety/malformed-scan",
+    "safety/wrong-count",
+    "safety/changed-sum",
+    "safety/early-expiry",
+    "safety/late-expiry",
+    "safety/revived-value",
+    "safety/no-expiry",
+    "safety/no-purge",
+    "safety/stale-holder",
+    "safety/conflict",
+    "safety/divergence",
+    "safety/late-convergence",
+    "safety/malformed-message",
+    "safety/wrong-response",
+    "safety/no-init",
+    "safety/disagreement",
+    "safety/wrong-echo",
+    "safety/duplicate-id",
+    "safety/wrong-sum",
+    "safety/offset-conflict",
+    "safety/skipped-offset",
+    "safety/mutual-exclusion",
 };
 // These end a run before it has a verdict.
 constexpr Slice kWorkerFailures[] = {

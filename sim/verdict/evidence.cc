@@ -200,13 +200,13 @@ void JudgeHaltedReplicas(const ExpectSpec& expect, const RunResult& result,
                   result.halted_by_corruption.size() == 1 ? " is" : " are",
                   " out of service");
   for (CheckResult& check : *checks) {
-    if (check.id != "convergence" || !check.holds()) continue;
+    if (check.id != reports::kConvergenceCheck || !check.holds()) continue;
     check.summary =
         absl::StrCat(agree, " of ",
                      agree + std::ptrdiff_t(result.halted_by_corruption.size()),
                      " replicas, ", check.summary, "; ", names);
     if (!expect.converges) continue;
-    reports::Finding finding{.kind = "late-convergence"};
+    reports::Finding finding{.kind = reports::FindingKind::kLateConvergence};
     reports::SetVisibleAtEnd(result.history, &finding);
     finding.faults =
         DiskCorruptionFaults(result, result.halted_by_corruption.front());
@@ -237,12 +237,13 @@ std::vector<Rule> MarkUntested(const ExpectSpec& expect,
       check.status = CheckStatus::kNotApplicable;
       check.summary = std::move(why);
     }
-    if (check.id == "lost-acks" && DataIsUnknown(result)) {
+    if (check.id == reports::kLostAcksCheck && DataIsUnknown(result)) {
       SetUntested("the cluster did not recover, so its data is unknown",
                   &check);
     }
     // Replicas may hold equal data for a moment while their logs differ.
-    if (check.id == "convergence" && result.end_reason == RunEnd::kStuck) {
+    if (check.id == reports::kConvergenceCheck &&
+        result.end_reason == RunEnd::kStuck) {
       SetUntested("the cluster did not become idle", &check);
       // A difference is then no violation, but [expect] is not met either.
       if (!check.guaranteed && IsCheckRequested(expect, check.id)) {

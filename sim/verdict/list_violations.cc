@@ -151,6 +151,8 @@ class ViolationList {
       set(end(), unready->node);
     } else if (const Leak* const leak = violation->Get<Leak>()) {
       set(end(), leak->node);
+    } else if (const LastingMode* const mode = violation->Get<LastingMode>()) {
+      set(mode->to, mode->node);
     } else if (const auto* const outage = violation->Get<TestedOutage>()) {
       violation->time = outage->suspicion().time;
     } else if (Info(violation->rule).kind == RuleKind::kExpectation) {
@@ -176,8 +178,8 @@ class ViolationList {
   }
 
   std::optional<PhantomOrigin> OriginOf(const reports::Finding& finding) const {
-    if (finding.kind != "phantom" || finding.proof_op == reports::kNoOp ||
-        TraitsOf(scenario_).white_box) {
+    if (finding.kind != reports::FindingKind::kPhantom ||
+        finding.proof_op == reports::kNoOp || TraitsOf(scenario_).white_box) {
       return std::nullopt;
     }
     if (finding.missed_write == reports::kNoOp) return PhantomOrigin::kNoWrite;
@@ -258,7 +260,7 @@ class ViolationList {
     for (CheckEvidence& evidence : AnomaliesOf(result)) {
       Violation violation{result};
       violation.id = evidence.finding
-                         ? absl::StrCat("safety/", evidence.finding->kind)
+                         ? ViolationIdOf(evidence.finding->kind)
                          : ViolationIdOf(*verdict_.CheckOf(result));
       violation.evidence = std::move(evidence);
       violation.waived = result.waiver || (IsNamed(violation.id) && !is_limit);

@@ -127,7 +127,8 @@ class LivenessRules {
         !checker->waiver &&
         absl::c_any_of(verdict_->CheckOf(*checker)->findings,
                        [](const reports::Finding& finding) {
-                         return finding.kind == "late-convergence";
+                         return finding.kind ==
+                                reports::FindingKind::kLateConvergence;
                        });
     if (!reported) Add(Rule::kSettlesInTime, kViolated);
   }
@@ -166,6 +167,8 @@ class LivenessRules {
         expect_.nodes_recover ? std::nullopt : std::optional(Waiver::kScenario);
     std::vector<UnreadyNode> nodes = facts_.unready_nodes;
     absl::c_move(DegradedNodes(), std::back_inserter(nodes));
+    for (const HiddenHang& hang : facts_.hidden_hangs)
+      nodes.push_back({.node = hang.node, .why = "", .hang = hang});
     for (const UnreadyNode& node : nodes) {
       Add(node.became_ready_late ? Rule::kReadyInTime : Rule::kNodesRecover,
           kViolated, waiver, node);

@@ -116,8 +116,9 @@ TxnLosses LostTransactions(const Scenario& scenario, const RunResult& result) {
 
 reports::Finding LostTxnFinding(const History& history, const Transaction& txn,
                                 reports::KeyId key) {
-  reports::Finding finding{
-      .kind = "lost-ack", .key = key, .proof_op_ids = {txn.op_id}};
+  reports::Finding finding{.kind = reports::FindingKind::kLostAck,
+                           .key = key,
+                           .proof_op_ids = {txn.op_id}};
   reports::CompleteFinding(history, &finding);
   finding.at_ns = txn.return_ns;
   finding.explanation = {
@@ -169,7 +170,7 @@ void AddLostTransactions(const Scenario& scenario, const RunResult& result,
   if (acknowledged == 0) return;
   const auto [lost, unknown] = LostTransactions(scenario, result);
   for (reports::CheckResult& check : *checks) {
-    if (check.id != "lost-acks") continue;
+    if (check.id != reports::kLostAcksCheck) continue;
     check.coverage += acknowledged;
     check.violations += lost.size();
     if (!lost.empty()) {

@@ -141,7 +141,7 @@ std::optional<LostWriteInfo> LostWriteInfoOf(const reports::History& history,
 
 std::optional<LostWriteInfo> LostWriteInfoOf(const reports::History& history,
                                              const reports::Finding& finding) {
-  if (finding.kind != "lost-ack") return {};
+  if (finding.kind != reports::FindingKind::kLostAck) return {};
   if (finding.missed_write != reports::kNoOp)
     return LostWriteInfoOf(history, finding.missed_write, finding.proof_op);
   for (const reports::Transaction& txn : history.transactions()) {

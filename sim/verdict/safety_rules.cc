@@ -248,7 +248,8 @@ class SafetyRules {
         (verdict_.waived_guarantees & kConv) != 0)
       return;
     for (CheckResult& check : verdict_.checks) {
-      if (check.id == "convergence" && check.status == CheckStatus::kViolated) {
+      if (check.id == reports::kConvergenceCheck &&
+          check.status == CheckStatus::kViolated) {
         check.summary += "; they must agree only once the cluster is idle";
       }
     }
@@ -289,7 +290,7 @@ class SafetyRules {
     const bool plain = all.transactions().empty() && all.scans().empty();
     const bool phantoms_waived =
         absl::c_any_of(verdict_.checks, [](const CheckResult& check) {
-          return check.id == "phantoms" && !check.guaranteed;
+          return check.id == reports::kPhantomsCheck && !check.guaranteed;
         });
     if (!waived && plain && !phantoms_waived) return;
     reports::History before = all;
@@ -308,9 +309,10 @@ class SafetyRules {
   // before that fault.
   void JudgeEarlyStaleness(std::uint8_t always) {
     const std::optional<Nanos> bound = StalenessBound(scenario_, always);
-    const bool judged = absl::c_any_of(
-        verdict_.checks,
-        [](const CheckResult& check) { return check.id == "staleness"; });
+    const bool judged =
+        absl::c_any_of(verdict_.checks, [](const CheckResult& check) {
+          return check.id == reports::kStalenessCheck;
+        });
     if (!bound || judged) return;
     reports::History before = result_.history;
     before.TruncateAt(
@@ -453,6 +455,10 @@ void JudgeSafety(const Scenario& scenario, const RunResult& result,
   SafetyRules(scenario, result, verdict).Judge();
 }
 
+std::string ViolationIdOf(reports::FindingKind kind) {
+  return absl::StrCat("safety/", reports::FindingKindName(kind));
+}
+
 std::string ViolationIdOf(const CheckResult& check) {
   if (check.id == ShortName(Rule::kLostAcks)) return std::string(kLostAckId);
   return std::string(Info(*FindRule(RuleKind::kChecker, check.id)).id);
@@ -462,9 +468,8 @@ std::string FirstViolationId(const Verdict& verdict, const RuleResult& result) {
   if (result.status != RuleStatus::kViolated) return "";
   const CheckResult* const check = verdict.CheckOf(result);
   if (check == nullptr) return std::string(Info(result.rule).id);
-  return check->findings.empty()
-             ? ViolationIdOf(*check)
-             : absl::StrCat("safety/", check->findings[0].kind);
+  return check->findings.empty() ? ViolationIdOf(*check)
+                                 : ViolationIdOf(check->findings[0].kind);
 }
 
 std::vector<CheckResult> MeasureGuarantees(const Scenario& scenario,

@@ -22,6 +22,8 @@ void JudgeSafety(const Scenario& scenario, const RunResult& result,
 
 // The violation id for a violated check that has no findings.
 std::string ViolationIdOf(const reports::CheckResult& check);
+// "safety/lost-ack".
+std::string ViolationIdOf(reports::FindingKind kind);
 // The id of the first violation of a rule, even if it is waived. Empty if the
 // rule is not violated. REQUIRES: `result` is one of verdict.rules.
 std::string FirstViolationId(const Verdict& verdict, const RuleResult& result);

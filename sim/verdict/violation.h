@@ -58,6 +58,7 @@ struct Defect {
 //   kServes, kSurvives, kNodeLoss   Unanswered
 //   kNodesRecover, kReadyInTime  UnreadyNode
 //   background work              BackgroundWork
+//   kHeals                       LastingMode
 //   kNoLeak                      Leak
 //   kExpectMarks                 Mark
 //   kBugsAreReached              Mutant
@@ -69,7 +70,7 @@ struct Defect {
 using Evidence = std::variant<std::monostate, CheckEvidence, OracleViolation,
                               Invariant, Halt, TestedOutage, UnservedRequest,
                               UnreadyNode, BackgroundWork, Defect, Mark, Mutant,
-                              FaultSpec, LedgerEntry, Leak>;
+                              FaultSpec, LedgerEntry, Leak, LastingMode>;
 
 struct RuleResult {
   Rule rule;

@@ -28,13 +28,14 @@ WHOLE_FOLDERS = ("sim/cli", "sim/campaign", "sim/triage", "sim/verdict")
 JUDGE_FOLDERS = ("sim/systems/kv", "sim/systems/library", "sim/harness", "sim/verdict")
 # The text before an id that the code reports, and does not only compare with.
 MADE = re.compile(r"(?:\bAdd\(|[^=!<>]=|\?|:)\s*$")
-# Kinds of findings, to which sim/verdict/judge.cc puts "safety/": as
-# `.kind = "lost-ack"`, `return {"lost-ack", ...}`, or a row of a table.
+# Kinds of findings are enumerators, which KINDS names. A violation is "safety/" and that name.
+KINDS = "reports/check/finding_kinds.def"
+KIND_ROW = re.compile(r'WR_FINDING_KIND\((\w+), "([^"]+)"')
 KIND_FOLDERS = ("reports/check", "reports/exchanges", "reports/transactions", "sim/systems/kv/oracle",
                 "sim/systems/kv/verdict", "sim/verdict")
-KIND = re.compile(r'\bkind\s*=\s*"([a-z-]+)"|return\s*\{\s*"([a-z-]+)",'
-                  r'|\bDamage\s+\w+\{\s*"([a-z-]+)"')
-KIND_TABLE = re.compile(r'\{"[^"]+",\s*"[a-z-]+",\s*"([a-z-]+)",\s*"Violated')
+KIND = re.compile(r"(?:[^=!]=|[?:({,])\s*(?:reports::)?FindingKind::(\w+)")
+# Only `wringer check` reads these, so no scenario can expect what they find.
+FOREIGN = ("reports/transactions/collections.cc", "reports/transactions/levels.cc")
 RULE = re.compile(r'\bAdd(?:\(|At\(\s*[\w.]+,|About\(\s*\{[^{}]*\},)\s*[\w.]+,\s*"([a-z-]+)"')
 
 
@@ -82,15 +83,13 @@ def produced(root, names):
         for match in re.finditer(r"\bRule::(\w+)", text):
             if judged.get(match[1]) in names:
                 note(judged[match[1]], path, text, match)
+    kinds = {row[1]: row[2] for row, _ in matches(root, KINDS, KIND_ROW)}
     for path in lint_util.code_files(root, KIND_FOLDERS):
         text = lint_util.strip_comments(lint_util.read(path))
-        patterns = [KIND, KIND_TABLE]
-        if "oracle" in path.relative_to(root).parts:
-            patterns = [RULE]
-        for pattern in patterns:
-            for match in pattern.finditer(text):
-                name = next(group for group in match.groups() if group)
-                note("safety/" + name, path, text, match)
+        for match in RULE.finditer(text) if "oracle" in path.relative_to(root).parts else ():
+            note("safety/" + match[1], path, text, match)
+        for match in KIND.finditer(text) if path.relative_to(root).as_posix() not in FOREIGN else ():
+            note("safety/" + kinds[match[1]], path, text, match)
     return found
 
 

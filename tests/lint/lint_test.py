@@ -497,7 +497,9 @@ class Violations(LintTest):
         super().setUp()
         self.tree.write("sim/scenario/names.cc", self.NAMES)
         self.tree.write("reports/check/lost.cc",
-                        'Finding finding{.kind = "lost-ack", .key = 1};\n')
+                        'Finding finding{.kind = FindingKind::kLostAck, .key = 1};\n')
+        self.tree.write("reports/check/finding_kinds.def",
+                        'WR_FINDING_KIND(kLostAck, "lost-ack")\nWR_FINDING_KIND(kPhantom, "phantom")\n')
         self.tree.write("sim/systems/kv/oracle/lease_oracle.cc",
                         'log_->Add(view.id,\n          "lease", "two");\n')
         self.tree.write("sim/verdict/judge.cc", 'Add("liveness/stuck", "why");\n')
@@ -514,7 +516,7 @@ class Violations(LintTest):
 
     def test_emitted_violation_missing_from_the_name_list_is_reported(self):
         for path, text in (
-                ("reports/check/more.cc", 'finding.kind = "phantom";\n'),
+                ("reports/check/more.cc", "finding.kind = FindingKind::kPhantom;\n"),
                 ("sim/systems/kv/oracle/view_oracle.cc", 'log_->Add(node, "view", "x");\n'),
                 ("sim/cli/more.cc", 'id = "expectation/latency";\n')):
             with self.subTest(path):

@@ -18,7 +18,7 @@ TEST(Recipes, ExampleCheckerAcceptsAndRejectsHistories) {
   bad.Put("k", 3, 4);
   const std::vector<CheckResult> results = CheckHistory(bad.history, options);
   EXPECT_EQ(OverallStatus(results), CheckStatus::kViolated);
-  EXPECT_EQ(FirstFinding(results)->kind, "second-value");
+  EXPECT_EQ(FirstFinding(results)->kind, FindingKind::kLostUpdate);
 }
 
 }  // namespace

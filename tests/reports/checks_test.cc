@@ -27,7 +27,7 @@ void ExpectFound(const CheckResult& result, const std::string& kind) {
   ASSERT_EQ(result.status, CheckStatus::kViolated) << result.name;
   ASSERT_FALSE(result.findings.empty());
   const Finding& finding = result.findings[0];
-  EXPECT_EQ(finding.kind, kind);
+  EXPECT_EQ(FindingKindName(finding.kind), kind);
   ASSERT_FALSE(finding.explanation.empty());
   EXPECT_EQ(finding.explanation.back().find("Violated property"), 0u);
 }

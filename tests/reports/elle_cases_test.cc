@@ -244,7 +244,7 @@ TEST(ElleCases, LongForkIsReportedFirst) {
   ASSERT_TRUE(result.ok()) << result.status();
   ASSERT_FALSE(result->findings.empty());
   const Finding& first = result->findings.front();
-  EXPECT_EQ(first.kind, "G-nonadjacent");
+  EXPECT_EQ(first.kind, FindingKind::kGNonadjacent);
   EXPECT_EQ(first.explanation[0],
             "T1: line 1: read 1 = 1, read 2 = nil (2 of 3 steps).");
 }

@@ -78,7 +78,8 @@ class CallSequence {
   static std::string VerdictOf(const History& checked) {
     const std::vector<CheckResult> checks = CheckExchanges(checked);
     for (const CheckResult& check : checks) {
-      if (!check.findings.empty()) return check.findings[0].kind;
+      if (!check.findings.empty())
+        return FindingKindName(check.findings[0].kind);
     }
     return std::string(CheckStatusName(checks.back().status));
   }

@@ -14,7 +14,8 @@ namespace wringer::reports {
 // Sorted, each once: "G-single internal".
 inline std::string KindsOf(const CheckResult& result) {
   std::vector<std::string> kinds;
-  for (const Finding& finding : result.findings) kinds.push_back(finding.kind);
+  for (const Finding& finding : result.findings)
+    kinds.emplace_back(FindingKindName(finding.kind));
   std::sort(kinds.begin(), kinds.end());
   kinds.erase(std::unique(kinds.begin(), kinds.end()), kinds.end());
   return absl::StrJoin(kinds, " ");

@@ -250,7 +250,6 @@ void Judge(const History& history, bool spoilt, bool legal, bool tags) {
   ASSERT_NE(result.status, CheckStatus::kInconclusive);
   ASSERT_EQ(result.findings.size(), legal ? 0u : 1u);
   for (const Finding& finding : result.findings) {
-    ASSERT_FALSE(finding.kind.empty());
     ASSERT_FALSE(finding.ops.empty());
     ASSERT_GE(finding.explanation.size(), 2u);
     if (tags) {

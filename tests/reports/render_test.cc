@@ -47,19 +47,19 @@ TEST(CheckLabels, UnknownCheckGetsAGenericFailureLabel) {
 TEST(CheckLabels, FailureLabelComesFromTheFirstFinding) {
   CheckResult check;
   check.name = "queue";
-  check.findings.emplace_back().kind = "duplicate-apply";
-  check.findings.emplace_back().kind = "lost-ack";
+  check.findings.emplace_back().kind = FindingKind::kDuplicateApply;
+  check.findings.emplace_back().kind = FindingKind::kLostAck;
   EXPECT_EQ(CheckLabelsOf(check).violated_text, "element dequeued twice");
 
   check.name = "converges";
   check.id = "convergence";
-  check.findings[0].kind = "late-convergence";
+  check.findings[0].kind = FindingKind::kLateConvergence;
   EXPECT_EQ(CheckLabelsOf(check).violated_text, "did not converge in time");
-  check.findings[0].kind = "divergence";
+  check.findings[0].kind = FindingKind::kDivergence;
   EXPECT_EQ(CheckLabelsOf(check).violated_text, "replicas differ");
 
   check.id = "lost-acks";
-  check.findings[0].kind = "stale-read";
+  check.findings[0].kind = FindingKind::kStaleRead;
   EXPECT_EQ(CheckLabelsOf(check).violated_text, "acknowledged writes missed");
 }
 

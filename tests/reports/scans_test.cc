@@ -61,7 +61,8 @@ struct Written {
   std::string Sessions() {
     std::string kinds;
     for (const CheckResult& result : CheckSessions(HistoryIndex(s.history))) {
-      if (!result.findings.empty()) kinds += result.findings[0].kind;
+      if (!result.findings.empty())
+        kinds += FindingKindName(result.findings[0].kind);
     }
     return kinds;
   }
@@ -86,7 +87,7 @@ std::string KindOf(const CheckResult& result) {
   EXPECT_EQ(result.status, CheckStatus::kViolated);
   EXPECT_EQ(result.findings[0].explanation.back().find("Violated property"),
             0u);
-  return result.findings[0].kind;
+  return FindingKindName(result.findings[0].kind);
 }
 
 CheckResult Checked(Written* w, Check check, CheckOptions options) {

@@ -38,7 +38,8 @@ class StaleOrLost : public testing::Test {
     sketch_.history.Seal();
     Kinds kinds;
     for (const CheckResult& check : CheckHistory(sketch_.history, options)) {
-      for (const Finding& finding : check.findings) kinds.insert(finding.kind);
+      for (const Finding& finding : check.findings)
+        kinds.insert(FindingKindName(finding.kind));
     }
     return kinds;
   }

@@ -69,6 +69,7 @@ struct ResourceUsage {
   std::size_t locks = 0;             // queued transactions and reserved keys
   std::size_t arriving_snapshots = 0;
   std::size_t read_views = 0;  // kept for a query, or to send a snapshot
+  bool has_maintenance_work = false;
 };
 
 // A message or reply with a promise is about to be sent.

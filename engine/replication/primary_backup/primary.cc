@@ -463,6 +463,7 @@ void PrimaryBackup::HandleLateBackups(LogIndex index, Ready& ready) {
 
 void PrimaryBackup::MaybeAddToInSync(Ready& ready) {
   if (!UsesConfigService(model_options_) || !proposed_in_sync_.empty()) return;
+  if (view_.in_sync.size() > 1 && WR_PLANTED(kPbContentWithOneBackup)) return;
   // A new primary does not know yet how far the old primary had committed, so
   // any entry from before its epoch may be acknowledged. To join the in-sync
   // set, a backup must therefore reach both `safe_index_` and

@@ -632,6 +632,18 @@ bool PrimaryBackup::InSync(NodeId node) const {
                                            !WR_PLANTED(kPbJoinerNotAwaited));
 }
 
+void PrimaryBackup::ListDegradedModes(DegradedModes* modes) const {
+  using enum DegradedMode::Kind;
+  if (DiskHangs()) modes->push_back({kRefusesToLead});
+  if (!leads()) return;
+  if (degraded_) modes->push_back({kAcksWithoutBackups});
+  for (const auto& [node, progress] : progress_) {
+    if (UsesConfigService(model_options_) && !InSync(node))
+      modes->push_back({kPeerDoesNotCount, node});
+    if (progress.probing) modes->push_back({kPeerIsProbed, node});
+  }
+}
+
 void PrimaryBackup::UpdateStatus() {
   status_.term = epoch();
   status_.leader = view_.primary;

@@ -85,6 +85,7 @@ class PrimaryBackup : public Replicator {
   const Status& status() const override { return status_; }
   const Capabilities& capabilities() const override { return capabilities_; }
   std::optional<replication::Send> UrgentHeartbeat(NodeId to) const override;
+  void ListDegradedModes(DegradedModes* modes) const override;
 
   // For tests and the promise oracle.
   const ClusterView& view() const { return view_; }

@@ -137,6 +137,16 @@ void Raft::OnFetched(const EntriesFetched& fetched, Ready& ready) {
   ReplicateTo(fetched.peer, progress, /*probe=*/false, ready);
 }
 
+void Raft::ListDegradedModes(DegradedModes* modes) const {
+  using enum DegradedMode::Kind;
+  if (status_.role != Role::kLeader) return;
+  for (const auto& [node, progress] : progress_) {
+    if (progress.lost_data || absl::c_linear_search(status_.demoted, node))
+      modes->push_back({kPeerDoesNotCount, node});
+    if (progress.probing) modes->push_back({kPeerIsProbed, node});
+  }
+}
+
 // It names position 0, which every log agrees with.
 std::optional<replication::Send> Raft::UrgentHeartbeat(NodeId to) const {
   if (!progress_.contains(to)) return std::nullopt;

@@ -90,6 +90,7 @@ class Raft : public Replicator {
   const Capabilities& capabilities() const override { return capabilities_; }
   ElectionView election() const override;
   std::optional<replication::Send> UrgentHeartbeat(NodeId to) const override;
+  void ListDegradedModes(DegradedModes* modes) const override;
 
   // For tests and oracles.
   const LogView& log() const { return log_; }

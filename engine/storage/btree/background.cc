@@ -179,6 +179,30 @@ absl::Status BtreeEngine::FreeTree(const NodePointer& tree) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::uint64_t> BtreeEngine::CountUnusedBytes() {
+  env::MutexLock lock(&work_mutex_);
+  std::uint64_t used = 0;
+  std::vector<NodePointer> trees = removed_subtrees_;
+  if (!tree_.root.is_null()) trees.push_back(tree_.root);
+  while (!trees.empty()) {
+    const NodePointer tree = trees.back();
+    trees.pop_back();
+    used += tree.extent().page_count;
+    if (tree.level == 0 && !tree.has_overflow_values) continue;
+    WR_ASSIGN_OR_RETURN(const NodeRef node, store_->Load(tree));
+    for (std::size_t i = 0; i < node->size(); ++i) {
+      if (tree.level > 0) {
+        trees.push_back(node->ChildAt(i));
+      } else if (const Value value = node->ValueAt(i); value.overflow) {
+        used += store_->ExtentOf(value).page_count;
+      }
+    }
+  }
+  used += store_->PagesForRecovery();
+  const std::uint64_t allocated = store_->map().allocated_pages();
+  return (allocated - std::min(allocated, used)) * store_->page_bytes();
+}
+
 // ---- checkpoints ----
 
 absl::Status BtreeEngine::CommitVersion() {

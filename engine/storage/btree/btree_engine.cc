@@ -328,6 +328,7 @@ EngineStats BtreeEngine::stats() const {
                   (merging_ == nullptr ? 0 : merging_->live_keys()),
           .live_bytes = tree_.live_bytes + recent_->bytes(),
           .disk_bytes = store_->file_bytes(),
+          .files = 1,
           .bytes_written = pages.bytes_written + journal.bytes_written,
           .syncs = pages.syncs + journal.syncs,
           .checkpoints = checkpoints_,

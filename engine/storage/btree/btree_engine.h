@@ -57,6 +57,7 @@ class BtreeEngine : public StorageEngine {
   bool HasWork() const override;
   absl::Status Work() override;
   absl::StatusOr<VerifyResult> Verify(std::uint64_t budget) override;
+  absl::StatusOr<std::uint64_t> CountUnusedBytes() override;
   EngineStats stats() const override;
 
   // For tests: the file, and the newest version of the tree in it.

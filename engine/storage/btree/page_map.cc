@@ -135,6 +135,15 @@ void PageMap::Unpin(std::uint64_t version) {
     first_version_.clear();
 }
 
+std::uint64_t PageMap::PagesRetiredFor(std::uint64_t version) const {
+  const auto it = pinned_.find(version);
+  if (it == pinned_.end()) return 0;
+  std::uint64_t pages = 0;
+  for (const RetiredExtent& one : it->second.retired_extents)
+    pages += one.extent.page_count;
+  return pages;
+}
+
 std::vector<std::uint64_t> PageMap::BitmapOf(
     const std::vector<Extent>& extents) {
   Bits tree;

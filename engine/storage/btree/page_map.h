@@ -56,6 +56,9 @@ class PageMap {
   void Pin(std::uint64_t version) { ++pinned_[version].pins; }
   void Unpin(std::uint64_t version);
 
+  // The retired pages of which `version` is the oldest pinned user.
+  std::uint64_t PagesRetiredFor(std::uint64_t version) const;
+
   // The set of pages in `extents`, as a bit map.
   static std::vector<std::uint64_t> BitmapOf(
       const std::vector<Extent>& extents);

@@ -7,6 +7,7 @@
 #include "engine/base/coding.h"
 #include "engine/base/crc32c.h"
 #include "engine/base/marks.h"
+#include "engine/base/planted.h"
 #include "engine/base/status_macros.h"
 #include "engine/storage/cpu_costs.h"
 #include "engine/storage/read_twice.h"
@@ -388,7 +389,8 @@ absl::Status PageStore::CommitVersion(FileHeader* head, std::uint64_t version) {
       map_->Free({chunk_locations_[i].page, 1});
     }
   }
-  if (directory_extent_.page_count > 0) map_->Free(directory_extent_);
+  if (directory_extent_.page_count > 0 && !WR_PLANTED(kBtreeLeaksMapPages))
+    map_->Free(directory_extent_);
   directory_extent_ = locations.empty() ? Extent{} : taken.back();
   chunk_locations_ = std::move(locations);
   map_->Pin(version);

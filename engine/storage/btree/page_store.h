@@ -102,6 +102,13 @@ class PageStore {
   // opened again.
   bool failed() const { return failed_; }
 
+  // The pages of the durable map, and those of the durable tree that the newest
+  // tree lacks.
+  std::uint64_t PagesForRecovery() const {
+    return chunk_locations_.size() + directory_extent_.page_count +
+           map_->PagesRetiredFor(durable_version_);
+  }
+
   std::size_t page_bytes() const { return page_bytes_; }
   PageMap& map() { return *map_; }
   const PageMap& map() const { return *map_; }

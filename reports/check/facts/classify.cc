@@ -302,25 +302,26 @@ Classification Classify(const HistoryIndex& index, OpIndex reader,
   std::string leaders;
   if (IsSplitBrain(history, late, write, &leaders)) {
     return {
-        "split-brain",
+        FindingKind::kSplitBrain,
         absl::StrCat("Two nodes were leader at the same time: ", leaders, ".")};
   }
   if (const OpIndex again = LaterObserver(index, reader, write.op_id);
       again != kNoOp) {
     const Operation& op = history.op(again);
-    return {"stale-read",
+    return {FindingKind::kStaleRead,
             absl::StrCat(version, " was not lost: ", ClientText(op),
                          " saw it at ", TimestampText(op.return_ns),
                          ". The reader was served a stale value.")};
   }
   if (const FinalReplica* replica =
           FinalReplicaHolding(history, write.key, write.op_id)) {
-    return {"stale-read", absl::StrCat(version, " was not lost: ",
-                                       history.name(replica->node),
-                                       " has it in its final state.")};
+    return {
+        FindingKind::kStaleRead,
+        absl::StrCat(version, " was not lost: ", history.name(replica->node),
+                     " has it in its final state.")};
   }
   if (IsWeakRead(late)) {
-    return {"stale-read",
+    return {FindingKind::kStaleRead,
             absl::StrCat("The response only guarantees read level ",
                          ReadLevelName(late.read_delivered), ".")};
   }
@@ -328,26 +329,27 @@ Classification Classify(const HistoryIndex& index, OpIndex reader,
   const bool needs_leader = late.read_delivered != ReadLevel::kStrong &&
                             late.read_delivered != ReadLevel::kQuorum;
   if (needs_leader && ServedByFollower(history, late)) {
-    return {"stale-read",
+    return {FindingKind::kStaleRead,
             absl::StrCat(history.name(late.node),
                          " was not the leader when it responded.")};
   }
   if (const auto stale = FindStaleReplica(index, reader, victim)) {
-    return {"stale-read", stale->evidence};
+    return {FindingKind::kStaleRead, stale->evidence};
   }
   if (!write.WriteAcknowledged()) {
     return {
-        "dirty-read",
+        FindingKind::kDirtyRead,
         absl::StrCat(
             version,
             " was read but never acknowledged, and no client saw it again.")};
   }
   if (write.kind == OpKind::kDelete) {
-    return {"lost-ack",
+    return {FindingKind::kLostAck,
             "The deleted value reappeared: an acknowledged delete was lost."};
   }
-  return {"lost-ack", absl::StrCat("No client ever saw ", version,
-                                   " again: an acknowledged write was lost.")};
+  return {FindingKind::kLostAck,
+          absl::StrCat("No client ever saw ", version,
+                       " again: an acknowledged write was lost.")};
 }
 
 bool IsAuthoritativeRead(const History& history, OpIndex reader,

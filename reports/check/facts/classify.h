@@ -9,11 +9,12 @@
 #include <string>
 
 #include "reports/check/facts/index.h"
+#include "reports/check/finding_kind.h"
 
 namespace wringer::reports {
 
 struct Classification {
-  std::string kind;      // "lost-ack", "stale-read", "dirty-read", ...
+  FindingKind kind;
   std::string evidence;  // one sentence
 };
 

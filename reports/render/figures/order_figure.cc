@@ -198,7 +198,7 @@ std::string OrderFigure(const ForeignHistory& history, const Finding& finding) {
     bars.push_back(ForeignBar(history, history.ops[i], i));
   }
   for (const ForeignOp& op : history.failed_ops) {
-    if (finding.kind == "dirty-read" && bars.size() < kMaxBars &&
+    if (finding.kind == FindingKind::kDirtyRead && bars.size() < kMaxBars &&
         absl::c_linear_search(finding.lines, op.ret_line)) {
       bars.push_back(ForeignBar(history, op, kNoOp));
     }

@@ -52,7 +52,8 @@ void FillGuarantees(const Scenario& scenario, const RunResult& result,
     if (!place) continue;
     const GuaranteeState state = StateOf(check.status);
     run->guarantees[*place] = state;
-    if (check.id == "lost-acks" && state != GuaranteeState::kUntested) {
+    if (check.id == reports::kLostAcksCheck &&
+        state != GuaranteeState::kUntested) {
       run->values[std::size_t(Measure::kLostAcks)] =
           static_cast<std::int64_t>(check.violations);
     }
@@ -227,7 +228,7 @@ std::string DisqualifyingFailure(const JudgedRun& run) {
         rule == Rule::kSurvives || rule == Rule::kServes ||
         rule == Rule::kMetastable ||
         (rule == Rule::kFencing && !run.scenario.workload.fencing) ||
-        broken.id == "safety/late-convergence" ||
+        broken.id == ViolationIdOf(reports::FindingKind::kLateConvergence) ||
         // Faults that were drawn for another design may exceed this one's.
         (run.scenario.source.generated && TraitsOf(run.scenario).white_box &&
          Info(rule).kind == RuleKind::kLiveness);

@@ -98,10 +98,11 @@ std::string FindingKindsText(const CheckResult& result,
   std::string text = "\nFound\n";
   for (const reports::Finding& finding : result.findings) {
     const std::string lines = reports::LinesText(finding);
-    const std::string row = absl::StrCat(
-        finding.kind, finding.title.empty() ? "" : ": ", finding.title,
-        "; cases: ", reports::CaseCountText(finding),
-        lines.empty() ? "" : "; see ", lines);
+    const std::string row =
+        absl::StrCat(reports::FindingKindName(finding.kind),
+                     finding.title.empty() ? "" : ": ", finding.title,
+                     "; cases: ", reports::CaseCountText(finding),
+                     lines.empty() ? "" : "; see ", lines);
     Slice indent = "  ";
     for (const std::string& line :
          reports::WrapLines(row, style.Columns() - 6)) {
@@ -207,7 +208,7 @@ int PrintNativeResults(const CommonOptions& common,
 
 // Other checks cannot make up for acknowledged writes that were never verified.
 void RequireSearchForLoss(CheckResult* result) {
-  if (result->id != "lost-acks" || result->coverage == 0 ||
+  if (result->id != reports::kLostAcksCheck || result->coverage == 0 ||
       result->status != CheckStatus::kNotApplicable) {
     return;
   }

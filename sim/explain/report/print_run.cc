@@ -212,9 +212,9 @@ void FillNodeCurves(const RunToReport& run, reports::RunReport* report) {
 // Puts the scenario's limits beside what the checks of the history measured.
 void AddCheckLimits(const ExpectSpec& expect, reports::RunReport* report) {
   for (reports::CheckResult& check : report->results.checks) {
-    if (check.id == "lost-acks" && expect.lost_acks > 0u) {
+    if (check.id == reports::kLostAcksCheck && expect.lost_acks > 0u) {
       absl::StrAppend(&check.summary, "; ", *expect.lost_acks, " tolerated");
-    } else if (check.id == "staleness" && expect.staleness) {
+    } else if (check.id == reports::kStalenessCheck && expect.staleness) {
       absl::StrAppend(&check.summary, " (limit ",
                       reports::ShortDuration(*expect.staleness), ")");
       // Otherwise the short output would only count it as held.

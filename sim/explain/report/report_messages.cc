@@ -28,38 +28,56 @@ using reports::CheckResult;
 using reports::ReportEvidence;
 
 struct AnomalyHeadline {
-  const char* kind;
+  reports::FindingKind kind;
   const char* head;  // follows the name of the design
 };
 
 // The kinds of failures that the checks of a history find (reports/check).
 constexpr AnomalyHeadline kAnomalyHeadlines[] = {
-    {"stale-read", "returned a stale value"},
-    {"dirty-read", "returned a value that was later lost"},
-    {"split-brain", "had two leaders that served clients at once"},
-    {"lost-update", "accepted two updates of one version and lost one"},
-    {"conflict", "did not keep or merge concurrent writes correctly"},
-    {"phantom",
+    {reports::FindingKind::kStaleRead, "returned a stale value"},
+    {reports::FindingKind::kDirtyRead, "returned a value that was later lost"},
+    {reports::FindingKind::kSplitBrain,
+     "had two leaders that served clients at once"},
+    {reports::FindingKind::kLostUpdate,
+     "accepted two updates of one version and lost one"},
+    {reports::FindingKind::kConflict,
+     "did not keep or merge concurrent writes correctly"},
+    {reports::FindingKind::kPhantom,
      "returned a value that was never written, or whose write had failed"},
-    {"duplicate-apply", "applied one request twice"},
-    {"divergence", "ended with replicas that hold different data"},
-    {"late-convergence", "did not converge in time"},
-    {"non-linearizable", "returned results that are not linearizable"},
-    {"wrong-refusal", "rejected an update that it should have accepted"},
-    {"read-your-writes", "did not show a client its own write"},
-    {"non-monotonic-read", "showed a client a newer value, then an older one"},
-    {"reordered-writes", "made writes visible out of order"},
-    {"torn-scan", "returned a scan with data from several points in time"},
-    {"stale-scan", "returned a scan with stale data"},
-    {"malformed-scan", "returned a scan with the wrong order, range or limit"},
-    {"wrong-count", "returned a wrong key count"},
-    {"early-expiry", "deleted a value that had not expired"},
-    {"late-expiry", "returned a value after its time to live"},
-    {"revived-value", "returned a value that had already expired"},
-    {"changed-sum", "changed the total balance of the accounts"},
-    {"stale-holder", "accepted a write from a stale lock holder"},
-    {"no-expiry", "kept a value long after its time to live"},
-    {"no-purge", "never freed the space of deleted or expired keys"},
+    {reports::FindingKind::kDuplicateApply, "applied one request twice"},
+    {reports::FindingKind::kDivergence,
+     "ended with replicas that hold different data"},
+    {reports::FindingKind::kLateConvergence, "did not converge in time"},
+    {reports::FindingKind::kNonLinearizable,
+     "returned results that are not linearizable"},
+    {reports::FindingKind::kWrongRefusal,
+     "rejected an update that it should have accepted"},
+    {reports::FindingKind::kReadYourWrites,
+     "did not show a client its own write"},
+    {reports::FindingKind::kNonMonotonicRead,
+     "showed a client a newer value, then an older one"},
+    {reports::FindingKind::kReorderedWrites,
+     "made writes visible out of order"},
+    {reports::FindingKind::kTornScan,
+     "returned a scan with data from several points in time"},
+    {reports::FindingKind::kStaleScan, "returned a scan with stale data"},
+    {reports::FindingKind::kMalformedScan,
+     "returned a scan with the wrong order, range or limit"},
+    {reports::FindingKind::kWrongCount, "returned a wrong key count"},
+    {reports::FindingKind::kEarlyExpiry,
+     "deleted a value that had not expired"},
+    {reports::FindingKind::kLateExpiry,
+     "returned a value after its time to live"},
+    {reports::FindingKind::kRevivedValue,
+     "returned a value that had already expired"},
+    {reports::FindingKind::kChangedSum,
+     "changed the total balance of the accounts"},
+    {reports::FindingKind::kStaleHolder,
+     "accepted a write from a stale lock holder"},
+    {reports::FindingKind::kNoExpiry,
+     "kept a value long after its time to live"},
+    {reports::FindingKind::kNoPurge,
+     "never freed the space of deleted or expired keys"},
 };
 
 const CheckResult* FindCheck(const Verdict& verdict, Slice id) {
@@ -86,16 +104,16 @@ std::string IsolationName(const Scenario& scenario) {
                                                    : DesignName(scenario);
 }
 
-std::string HeadlineOfAnomaly(const JudgedRun& run, Slice kind) {
-  if (kind == "lost-ack") return LostWrites(run);
+std::string HeadlineOfAnomaly(const JudgedRun& run, reports::FindingKind kind) {
+  if (kind == reports::FindingKind::kLostAck) return LostWrites(run);
   for (const AnomalyHeadline& words : kAnomalyHeadlines) {
-    if (kind == Slice(words.kind)) {
+    if (kind == words.kind) {
       return absl::StrCat(DesignName(run.scenario), " ", words.head);
     }
   }
   for (std::size_t i = 0; i < reports::kAnomalyCount; ++i) {
     const auto anomaly = static_cast<reports::Anomaly>(i);
-    if (kind != reports::AnomalyName(anomaly)) continue;
+    if (kind != reports::FindingKindOf(anomaly)) continue;
     return absl::StrCat(IsolationName(run.scenario), " allowed ",
                         reports::AnomalyText(anomaly));
   }
@@ -120,9 +138,13 @@ bool IsAboutRecovery(Rule rule) {
 std::string HeadlineOfViolation(const JudgedRun& run,
                                 const Violation& violation) {
   std::string head;
-  if (violation.Get<CheckEvidence>() != nullptr ||
-      violation.rule == Rule::kConflict)
-    head = HeadlineOfAnomaly(run, absl::StripPrefix(violation.id, "safety/"));
+  if (violation.anomaly() != nullptr) {
+    head = HeadlineOfAnomaly(run, violation.anomaly()->kind);
+  } else if (violation.rule == Rule::kLostAcks) {
+    head = LostWrites(run);
+  } else if (violation.rule == Rule::kConflict) {
+    head = HeadlineOfAnomaly(run, reports::FindingKind::kConflict);
+  }
   if (!head.empty() && UnderlyingLossCheck(run.verdict, violation) != nullptr) {
     return absl::StrCat(LostWrites(run), ". ", head);
   }

@@ -27,6 +27,7 @@
 #include "sim/scenario/names.h"
 #include "sim/triage/rerun.h"
 #include "sim/verdict/evidence.h"
+#include "sim/verdict/safety_rules.h"
 #include "sim/verdict/streams.h"
 
 namespace wringer::sim {
@@ -75,9 +76,8 @@ void FillHistoryChecks(const Verdict& verdict, RunReport* report) {
     one.coverage = applies ? check.coverage : 0;
     if (!check.findings.empty()) {
       one.proof = check.findings[0].explanation;
-      one.expected =
-          !verdict.expected.empty() &&
-          IsWaived(verdict, absl::StrCat("safety/", check.findings[0].kind));
+      one.expected = !verdict.expected.empty() &&
+                     IsWaived(verdict, ViolationIdOf(check.findings[0].kind));
     }
   }
 }

@@ -11,6 +11,7 @@
 #include "sim/harness/liveness/control_run.h"
 #include "sim/harness/liveness/fault_rerun.h"
 #include "sim/harness/liveness/halts.h"
+#include "sim/harness/liveness/hidden_hangs.h"
 #include "sim/harness/liveness/outage_facts.h"
 #include "sim/harness/system/system.h"
 
@@ -91,6 +92,17 @@ bool NeedsOutageExperiments(const RunResult& result) {
          !(facts.outages.empty() && facts.suspect_nodes.empty());
 }
 
+// A transparent system has checks for each of its nodes during the run.
+bool MayHideHang(const Scenario& scenario, const RunResult& result) {
+  return !TraitsOf(scenario).white_box &&
+         scenario.run.ending == Ending::kFull &&
+         scenario.expect.nodes_recover &&
+         result.end_reason == RunEnd::kCompleted &&
+         result.liveness.unserved_requests.empty() &&
+         result.liveness.unready_nodes.empty() &&
+         !HasFailingOutage(scenario, result);
+}
+
 void TestOutages(const ControlPlan& control, const RerunInputs& inputs,
                  RunResult* result) {
   const Scenario& scenario = inputs.scenario;
@@ -116,9 +128,10 @@ Nanos InterventionTime(const Suspicion& outage) {
 }
 
 bool DependsOnActiveFaults(Waiver waiver) {
-  constexpr Waiver kWaivers[] = {Waiver::kFaultActive, Waiver::kNoMajority,
-                                 Waiver::kNoCopy,      Waiver::kNeedsNodes,
-                                 Waiver::kOldNodes,    Waiver::kFaultsGoOn};
+  constexpr Waiver kWaivers[] = {Waiver::kFaultActive,     Waiver::kNoMajority,
+                                 Waiver::kNoCopy,          Waiver::kNeedsNodes,
+                                 Waiver::kOldNodes,        Waiver::kFaultsGoOn,
+                                 Waiver::kPartialPartition};
   return absl::c_linear_search(kWaivers, waiver);
 }
 
@@ -147,6 +160,7 @@ absl::StatusOr<RunResult> Run(const Scenario& scenario,
   if (result.end_reason == RunEnd::kCompleted && !TraitsOf(scenario).white_box)
     TestWaivedHalts(inputs, &result);
   if (control) TestOutages(*control, inputs, &result);
+  if (MayHideHang(scenario, result)) TestHiddenHangs(inputs, &result);
   return result;
 }
 

@@ -8,6 +8,7 @@
 //   fault_rerun.h  For other systems: does it remain without the faults that
 //                  seem to waive it?
 //   control_run.h  Does the system serve this load without any fault?
+//   hidden_hangs.h Would a silent node have come back without its restart?
 //   halts.h        Does a program also exit without its faults?
 //
 // sim::Run (sim/harness/run.h) chooses and makes them.

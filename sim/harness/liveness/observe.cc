@@ -188,6 +188,7 @@ bool Liveness::StageIsOver() {
   const bool late = now() >= StageDeadline();
   next_stage_poll_ = now() + (all_streams_served_ || late ? kSampleWindow
                                                           : kStagePollInterval);
+  if (healed_ && deployment_.NeedsMoreLoad()) return false;
   if (all_streams_served_ && ready && HasRecovered()) return true;
   if (has_fair_world_ && (late || last_down_at_ > stage_began_) && IsDown()) {
     last_down_at_ = now();

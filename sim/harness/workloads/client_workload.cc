@@ -401,6 +401,23 @@ void ClientWorkload::ProbeNodes() {
     facts_.unready_nodes.push_back(std::move(lost));
   }
   if (!has_ended_early() && facts_.unready_nodes.empty()) NoteNewRedirections();
+  if (AllServed() && facts_.suspect_nodes.empty() && HasNodeThatNeverServed())
+    CountServingNodes();
+}
+
+// Such a node may be a standby, or a fault may have broken it before it was
+// ready. Only the control run can tell.
+bool ClientWorkload::HasNodeThatNeverServed() const {
+  if (!testbed_.scenario.expect.nodes_recover || testbed_.has_short_ending() ||
+      testbed_.driver->change_count() == 0 || has_ended_early())
+    return false;
+  return absl::c_any_of(PinnedNodes(), [this](NodeId node) {
+    const auto has_node = [node](const auto& one) {
+      return one.second.contains(node);
+    };
+    return absl::c_none_of(served_at_start_, has_node) &&
+           absl::c_none_of(serving_after_faults_, has_node);
+  });
 }
 
 // If only a leader serves, the final reads show whether there is one.

@@ -96,6 +96,7 @@ class ClientWorkload final : public Workload {
       NodeId node, RetryingClient* visitor,
       std::map<RequestKind, UnreadyNode>* first_lost);
   void ProbeNodes();
+  bool HasNodeThatNeverServed() const;
   void NoteNewRedirections();
   void CountServingNodes();
   void SampleNodes();

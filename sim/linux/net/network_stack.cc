@@ -93,6 +93,11 @@ bool NetworkStack::IsListening(Endpoint local) const {
   return InUse(acceptors_, local);
 }
 
+std::uint64_t NetworkStack::CountClosings(std::uint16_t port) const {
+  const auto found = closings_.find(port);
+  return found == closings_.end() ? 0 : found->second;
+}
+
 std::vector<Endpoint> NetworkStack::Listeners() const {
   std::vector<Endpoint> all;
   for (const auto& [local, owners] : acceptors_) all.push_back(local);
@@ -108,6 +113,7 @@ bool NetworkStack::Listen(Endpoint local, Acceptor acceptor,
 
 void NetworkStack::StopListening(Endpoint local, std::uint64_t owner) {
   Unbind(local, owner, &acceptors_);
+  if (!IsListening({kAnyAddress, local.port})) ++closings_[local.port];
 }
 
 bool NetworkStack::Accept(std::shared_ptr<TcpConnection> connection) {

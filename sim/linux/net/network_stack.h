@@ -63,6 +63,8 @@ class NetworkStack final : private env::MessageReceiver {
   bool Listen(Endpoint local, Acceptor acceptor, std::uint64_t owner = 0);
   void StopListening(Endpoint local, std::uint64_t owner = 0);
   bool IsListening(Endpoint local) const;
+  // How often the last listener on this TCP port has closed.
+  std::uint64_t CountClosings(std::uint16_t port) const;
   // All endpoints that accept connections, in ascending order.
   std::vector<Endpoint> Listeners() const;
   bool StartReceiving(Endpoint local, DatagramReceiver receiver,
@@ -132,6 +134,7 @@ class NetworkStack final : private env::MessageReceiver {
   std::map<std::uint64_t, std::shared_ptr<TcpConnection>> connections_;
   std::set<std::uint64_t> port_released_connections_;  // see ReleasePorts
   Bindings<Acceptor> acceptors_;
+  std::map<std::uint16_t, std::uint64_t> closings_;
   Bindings<DatagramReceiver> receivers_;
   std::map<std::uint64_t, RefusalHandler> refusal_handlers_;  // by owner
   std::deque<std::string> loopback_;                          // encoded packets

@@ -202,6 +202,9 @@ class Supervisor final : public Guests {
     return IsUp(node) &&
            MachineOf(node).network->IsListening({kAnyAddress, port});
   }
+  std::uint64_t CountClosings(NodeId node, std::uint16_t port) const override {
+    return MachineOf(node).network->CountClosings(port);
+  }
   std::size_t ResetConnections(NodeId node) override {
     const auto& network = MachineOf(node).network;
     return network == nullptr ? 0 : network->ResetConnections();

@@ -59,6 +59,20 @@ bool ProgramRestarts::OnExit(const guest::CommandExit& exit,
   return true;
 }
 
+void ProgramRestarts::OnPortClosed(NodeId node, std::uint16_t port,
+                                   Nanos last_shutdown) {
+  Program& server = wrapped_servers_[node];
+  const Nanos now = testbed_.world.now();
+  if (now - std::exchange(server.restarted_at, now) >= kStableUptime)
+    server.failures_without_fault = 0;
+  if (server.in_crash_loop || !CountFailure(&server, last_shutdown)) return;
+  server.in_crash_loop = true;
+  server.last_exit = absl::StrCat(
+      "is in a crash loop: it stopped listening on port ", port, " ",
+      Pluralize(std::uint64_t(server.failures_without_fault), "time"),
+      " without a fault");
+}
+
 // A fault may have killed the node, or restarted it, since the exit.
 bool ProgramRestarts::IsWaiting(NodeId node, const Program& program) const {
   return guests_.IsUp(node) &&
@@ -87,6 +101,9 @@ bool ProgramRestarts::CountFailure(Program* program,
 }
 
 std::string ProgramRestarts::PendingFailure(NodeId node) const {
+  if (const auto wrapped = wrapped_servers_.find(node);
+      wrapped != wrapped_servers_.end() && wrapped->second.in_crash_loop)
+    return wrapped->second.last_exit;
   const auto found = programs_.find(node);
   return found != programs_.end() && IsWaiting(node, found->second)
              ? found->second.last_exit
@@ -102,11 +119,14 @@ bool ProgramRestarts::AwaitStablePrograms() const {
            (!IsWaiting(node, program) &&
             testbed_.world.now() >= program.restarted_at + kStableUptime);
   };
-  if (std::ranges::all_of(programs_, is_settled)) return false;
+  const auto all_settled = [&] {
+    return std::ranges::all_of(programs_, is_settled) &&
+           std::ranges::all_of(wrapped_servers_, is_settled);
+  };
+  if (all_settled()) return false;
   const Nanos limit = testbed_.scenario.run.settle +
                       kFailuresOfCrashLoop * (kStableUptime + kMaxRestartDelay);
-  testbed_.loop.RunFor(
-      limit, [&] { return std::ranges::all_of(programs_, is_settled); });
+  testbed_.loop.RunFor(limit, all_settled);
   return true;
 }
 

@@ -5,7 +5,8 @@
 // A program in a crash loop is not restarted, so its exit fails the run. It is
 // in one if it has exited three times in a row since the last fault ended,
 // each time within 10 s, and the recovery time has passed. As for Docker's
-// backoff, the exit code does not matter.
+// backoff, the exit code does not matter. A wrapper script that restarts a
+// server hides its exits, so there the closings of its port count.
 #ifndef WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 #define WR_SIM_SYSTEMS_PROGRAMS_PROGRAM_RESTARTS_H_
 
@@ -40,7 +41,11 @@ class ProgramRestarts {
   // stopped by the harness.
   bool OnExit(const guest::CommandExit& exit, const std::string& last_output,
               Nanos last_shutdown);
-  // If the node's program waits for its restart, returns why:
+  // Call it when a node has stopped listening on its port while no fault was
+  // active, although its own program still runs.
+  void OnPortClosed(NodeId node, std::uint16_t port, Nanos last_shutdown);
+  // If the node's program waits for its restart, or a wrapper keeps restarting
+  // it, returns why:
   // "exited with code 1 after printing: ...". Otherwise returns "".
   std::string PendingFailure(NodeId node) const;
 
@@ -74,6 +79,7 @@ class ProgramRestarts {
   absl::Status& status_;
   const std::function<void(NodeId)> on_restart_;
   std::map<NodeId, Program> programs_;
+  std::map<NodeId, Program> wrapped_servers_;
 };
 
 }  // namespace wringer::sim

@@ -132,6 +132,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   void NoteUndeclaredJob(const guest::CommandExit& exit);
   // Returns true if the node stays up.
   bool TakeProgramExit(const guest::CommandExit& exit);
+  // See ProgramRestarts::OnExit.
+  Nanos LastShutdownTime();
   bool IsListening(NodeId node, std::uint32_t port) const {
     return guests().IsListening(node, static_cast<std::uint16_t>(port));
   }
@@ -173,7 +175,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::set<NodeId> printed_ready_text_;  // since their last start
   // The port on which each node must listen again after the faults.
   std::map<NodeId, std::uint32_t> service_ports_;
-  std::set<NodeId> listening_;  // on those ports, while no fault is active
+  // How often those ports had closed at the last look without a fault.
+  std::map<NodeId, std::uint64_t> closings_;
   // FaultDriver::change_count at that time.
   std::uint64_t observed_changes_ = 0;
   std::map<NodeId, std::size_t> stops_without_fault_;
@@ -453,20 +456,33 @@ void ProgramsDeployment::OnLoadBegins() {
 }
 
 // A wrapper that restarts the server hides its exits, but not its closed port.
-// Some systems restart a server on purpose, so this is only a remark.
+// A command of the scenario may restart a server on purpose.
 void ProgramsDeployment::Observe() {
   FaultDriver& faults = *testbed().driver;
   if (std::exchange(observed_changes_, faults.change_count()) !=
       faults.change_count())
-    listening_.clear();
-  if (!faults.ActiveFaults().empty()) return listening_.clear();
+    closings_.clear();
+  if (!faults.ActiveFaults().empty()) return closings_.clear();
   for (const auto& [node, port] : service_ports_) {
-    if (IsListening(node, port)) {
-      listening_.insert(node);
-    } else if (listening_.erase(node) > 0 && Up(node)) {
-      ++stops_without_fault_[node];
+    if (!Up(node) || IsShuttingDown(node) ||
+        !restarts_->PendingFailure(node).empty()) {
+      closings_.erase(node);
+      continue;
     }
+    const std::uint64_t now = guests().CountClosings(node, std::uint16_t(port));
+    if (std::exchange(closings_.emplace(node, now).first->second, now) == now)
+      continue;
+    ++stops_without_fault_[node];
+    if (!commands_->busy() && (spec_.commands.empty() ||
+                               world().scenario_now() > scenario().run.length))
+      restarts_->OnPortClosed(node, std::uint16_t(port), LastShutdownTime());
   }
+}
+
+Nanos ProgramsDeployment::LastShutdownTime() {
+  return IsAnyNodeShuttingDown()
+             ? world().now()
+             : std::max(last_shutdown_end_, LastNodeLossTime());
 }
 
 // A container may go on stopping after its fault has ended, for at most its
@@ -702,11 +718,8 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
   // fault that has caused this makes one when it ends.
   if ((DiskOwner(node).disk().read_only() &&
        testbed().driver->ActiveFaults().empty()) ||
-      !restarts_->OnExit(
-          exit, output(node).ExitMessage(world().now()),
-          IsAnyNodeShuttingDown()
-              ? world().now()
-              : std::max(last_shutdown_end_, LastNodeLossTime()))) {
+      !restarts_->OnExit(exit, output(node).ExitMessage(world().now()),
+                         LastShutdownTime())) {
     return false;
   }
   printed_ready_text_.erase(node);

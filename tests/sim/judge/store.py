@@ -1,7 +1,7 @@
 """A small store with selectable bugs, as a TCP server: store.py BUG NODE.
 
-n1 keeps the data in a log, and the other nodes forward requests to it. Every bug
-begins with the first restart. broken_store.cc is the same store in C++, and
+n1 keeps the data in a log, and the other nodes forward requests to it. Most bugs
+begin with the first restart. broken_store.cc is the same store in C++, and
 matrix_test.py describes the bugs.
 """
 import os
@@ -12,12 +12,15 @@ import threading
 import time
 
 REFUSED = "!"
+FROM_THE_START = ("leader-only", "noisy", "collects-garbage", "follower-warms-up", "follower-warms-up-once",
+                  "follower-stalls-once", "follower-hangs-once")
 
 
 class Store:
     def __init__(self, bug, node):
         restarted = os.path.exists("started")
-        self.bug = bug if restarted or bug in ("leader-only", "noisy", "collects-garbage") else "sound"
+        self.bug = bug if restarted or bug in FROM_THE_START else "sound"
+        self.restarted = restarted
         self.node = node
         self.log = open("log", "a+", encoding="ascii")
         open("started", "w", encoding="ascii").close()
@@ -33,10 +36,25 @@ class Store:
         self.old_keys = set(self.data)
         self.began = time.monotonic()
         self.writes = 0
+        if node == "n3" and (self.bug == "follower-keeps-exiting"
+                             or (self.bug == "follower-exits-once" and not os.path.exists("exited"))):
+            open("exited", "w", encoding="ascii").close()
+            threading.Timer(3, os._exit, [1]).start()
+
+    def is_out_of_service(self):
+        """For the bugs of hidden_defects_test.py. May block."""
+        age = time.monotonic() - self.began
+        if self.node != "n3":
+            return False
+        if age > 1 and not self.restarted:
+            time.sleep({"follower-stalls-once": max(0, 4 - age), "follower-hangs-once": 1e6}.get(self.bug, 0))
+        return {"follower-warms-up": age < 2, "follower-warms-up-once": age < 2 or self.restarted}.get(self.bug, False)
 
     def intercept(self, key, value):
         """The response of a follower that does not forward, or None."""
         self.writes += 1
+        if self.is_out_of_service():
+            return REFUSED
         time.sleep(0.3 if (self.node, self.bug) == ("n3", "follower-slow") else 0)
         if (self.node, self.bug) == ("n3", "follower-flaky") and self.writes % 2:
             return REFUSED

@@ -87,7 +87,7 @@ TEST(FailureSignature, OutageUsesFirstPreviouslyUnseenLogLine) {
 
 TEST(FailureSignature, IgnoresMessageWordingTimesAndNodeIds) {
   const auto signatures = [](const std::string& words, NodeId node, Nanos at) {
-    reports::Finding anomaly{.kind = "stale-read"};
+    reports::Finding anomaly{.kind = reports::FindingKind::kStaleRead};
     anomaly.explanation = {words};
     anomaly.key_text = words;
     OracleViolation oracle;

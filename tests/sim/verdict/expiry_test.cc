@@ -38,7 +38,9 @@ class Expiry : public testing::Test {
   // The kind of the first finding; empty if there is none.
   std::string Found(bool linearizable = true) {
     const auto check = CheckExpiry(scenario_, run_, linearizable);
-    return check.findings.empty() ? "" : check.findings[0].kind;
+    return check.findings.empty()
+               ? ""
+               : reports::FindingKindName(check.findings[0].kind);
   }
 
   Scenario scenario_;

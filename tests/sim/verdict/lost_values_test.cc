@@ -113,8 +113,8 @@ TEST_F(LostValuesTest, BlamesTheFirstFileThatHeldTheValue) {
   Stop({{"/db", "v20 v21"}, {"/log", "v20 v21"}}, {}, {"/db", "/log"});
   EXPECT_EQ(Causes(), Texts{"unsynced /log"});
   EXPECT_EQ(Causes(/*servers=*/3), Texts{"unsynced /log, not everywhere"});
-  const auto value =
-      TraceLostValue(result_, {.kind = "lost-ack", .missed_write = 20}, 1);
+  const auto value = TraceLostValue(
+      result_, {.kind = reports::FindingKind::kLostAck, .missed_write = 20}, 1);
   ASSERT_TRUE(value.has_value());
   EXPECT_EQ(value->Text(),
             "v21 was at byte 4 of /log. The crash discarded unsynced data at "

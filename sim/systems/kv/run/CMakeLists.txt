@@ -5,7 +5,7 @@ wringer_library(
   SOURCES background_work.cc curve_recorder.cc detector_agreement.cc final_reads.cc
           healthy_core.cc kv_deployment.cc probe_client.cc recoverability.cc
           required_service.cc restart_timer.cc run_oracles.cc settling.cc
-          leak_detector.cc shadow_recovery.cc
+          healing_monitor.cc leak_detector.cc lost_writes.cc shadow_recovery.cc
   HEADERS group_state.h group_events.h kv_result.h
   DEPS engine_base engine_log_store engine_query engine_replica
        engine_replication

@@ -8,7 +8,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/container/flat_hash_map.h"
 #include "engine/base/marks.h"
 #include "engine/base/status_macros.h"
 #include "sim/scenario/names.h"
@@ -21,8 +20,10 @@
 #include "sim/systems/kv/run/curve_recorder.h"
 #include "sim/systems/kv/run/detector_agreement.h"
 #include "sim/systems/kv/run/final_reads.h"
+#include "sim/systems/kv/run/healing_monitor.h"
 #include "sim/systems/kv/run/healthy_core.h"
 #include "sim/systems/kv/run/leak_detector.h"
+#include "sim/systems/kv/run/lost_writes.h"
 #include "sim/systems/kv/run/probe_client.h"
 #include "sim/systems/kv/run/recoverability.h"
 #include "sim/systems/kv/run/required_service.h"
@@ -84,6 +85,9 @@ class KvDeployment final : public Deployment,
   ServiceRequirement RequiredService(const FaultState& faults) override;
   Nanos HealFaults() override;
   bool RestartNodes() override;
+  bool NeedsMoreLoad() override {
+    return healing_->NeedsLoad(world_.scenario_now());
+  }
   void AwaitConvergence() override;
   void RunFinalChecks() override;
   void BeginFairWorld(std::uint32_t calls_per_second) override {
@@ -130,10 +134,6 @@ class KvDeployment final : public Deployment,
     });
   }
   void ReadReplicas(FinalReads* final_reads);
-  void CountLostBeyondAllLogs();
-  void CountLostWrites(const std::vector<const SimNode*>& core);
-  absl::flat_hash_map<OpId, bool> WriteSurvivalInLogs(
-      const std::vector<const SimNode*>& core);
   std::vector<NodeId> HealedNodes() const;
   Nanos LateDiskErrorDeadline() const;
   Nanos LinksFreeAt() const;
@@ -190,6 +190,9 @@ class KvDeployment final : public Deployment,
   std::unique_ptr<Recoverability> core_;
   std::optional<CurveRecorder> curves_;
   std::optional<LeakDetector> leaks_;
+  std::optional<HealingMonitor> healing_;
+  // While the clients run: since when no fault has had an effect.
+  std::optional<Nanos> faults_ended_at_;
   std::optional<RestartTimer> restarts_;
   std::optional<DesignRequirement> requirement_;
   bool copies_collected_ = false;
@@ -229,6 +232,7 @@ absl::Status KvDeployment::Create() {
   core_ = std::make_unique<Recoverability>(&scenario_, cluster_.get());
   curves_.emplace(cluster_.get(), scenario_.expect.lag.max);
   leaks_.emplace(&scenario_, cluster_.get(), core_.get(), &result_);
+  healing_.emplace(&scenario_, cluster_.get(), &result_);
   return absl::OkStatus();
 }
 
@@ -298,6 +302,10 @@ void KvDeployment::Observe() {
   curves_->Poll(world_.now());
   if (restarts_) restarts_->Poll();
   leaks_->Poll();
+  if (!faults_ended_at_) return;
+  const Nanos now = world_.scenario_now();
+  healing_->Poll(now, now < *faults_ended_at_ || TermWasReused() ||
+                          !testbed_.driver->ActiveFaults().empty());
 }
 
 void KvDeployment::AddEngineWork(LoadCounters* work) const {
@@ -324,6 +332,7 @@ void KvDeployment::Start() {
 
 void KvDeployment::Stop() {
   cluster_->StopClients();
+  faults_ended_at_.reset();
   NotePendingWork();
 }
 
@@ -353,6 +362,8 @@ RecoveryPolicy KvDeployment::recovery_policy() const {
 
 ServiceRequirement KvDeployment::RequiredService(const FaultState& faults) {
   NotePendingWork();
+  if (result_.liveness.clients_stopped_at == 0)
+    faults_ended_at_ = faults.stable_since;
   return requirement_->RequirementUnder(faults);
 }
 
@@ -614,8 +625,10 @@ void KvDeployment::RunFinalReads() {
   // forever for the rebuild of their data.
   const bool agree = result_.converged_after ||
                      (!log && result_.stuck_waiver && cluster_->Converged());
-  if (agree && !oracles_.empty()) CountLostWrites(core);
-  if (!agree && log && !cluster_->sharded()) CountLostBeyondAllLogs();
+  if (agree && !oracles_.empty())
+    CountLostWrites(*cluster_, *core_, oracles_, &result_);
+  if (!agree && log && !cluster_->sharded())
+    CountLostBeyondAllLogs(*cluster_, &result_);
   if (result_.converged_after) {
     result_.txn_versions =
         final_reads.TxnVersions(&Kv(result_).expired_txn_keys);
@@ -698,82 +711,6 @@ void KvDeployment::ReadReplicas(FinalReads* final_reads) {
                        [final_reads] { return final_reads->dumps_done(); });
     if (!read) return;
   } while (at_rest && moved() && !over() && world_.now() < deadline);
-}
-
-void KvDeployment::CountLostWrites(const std::vector<const SimNode*>& core) {
-  absl::flat_hash_map<OpId, bool> kept;
-  if (cluster_->capabilities().has_log) {
-    kept = WriteSurvivalInLogs(core);
-  } else {
-    std::set<NodeId> nodes;
-    for (const SimNode* node : core) nodes.insert(node->id());
-    for (const OpId op : cluster_->store_mirror()->LostWrites(nodes)) {
-      kept[op] = false;
-    }
-    absl::flat_hash_map<OpId, const reports::Operation*> writes;
-    for (const reports::Operation& op : result_.history.ops()) {
-      if (op.WriteAcknowledged()) writes[OpId(op.op_id)] = &op;
-    }
-    for (const auto& [loser, winner] :
-         cluster_->store_mirror()->superseded_writes()) {
-      if (writes.contains(loser) && writes.contains(winner) &&
-          writes[winner]->return_seq < writes[loser]->call_seq) {
-        kept[loser] = false;
-      }
-    }
-  }
-  std::vector<reports::OpIndex>& lost =
-      Kv(result_).writes_lost_from_replicas.emplace();
-  const reports::History& history = result_.history;
-  for (reports::OpIndex i = 0; i < history.size(); ++i) {
-    const reports::Operation& op = history.op(i);
-    if (!op.WriteAcknowledged()) continue;
-    const auto entry = kept.find(OpId(op.op_id));
-    if (entry != kept.end() && !entry->second) lost.push_back(i);
-  }
-}
-
-// Replicas that do not agree cannot show which writes are kept. But a write is
-// lost if no replica's log reaches its entry.
-void KvDeployment::CountLostBeyondAllLogs() {
-  LogIndex end;
-  for (const auto& node : cluster_->nodes()) {
-    const replica::Replica* const replica = node->FindReplica(kFirstDataGroup);
-    // The disk of a replica that does not run may hold anything.
-    if (replica == nullptr || replica->status() == nullptr) return;
-    end = std::max(
-        {end, replica->status()->last_log.index, replica->applied().index});
-  }
-  std::vector<reports::OpIndex> lost;
-  const reports::History& history = result_.history;
-  for (reports::OpIndex i = 0; i < history.size(); ++i) {
-    const reports::Operation& op = history.op(i);
-    if (op.WriteAcknowledged() && op.log_position.entry() > end.value())
-      lost.push_back(i);
-  }
-  if (!lost.empty()) Kv(result_).writes_lost_from_replicas = std::move(lost);
-}
-
-// For each answered write whose log entry is known: whether a replica has it. A
-// write that was sent to several groups is kept if one of them has it.
-absl::flat_hash_map<OpId, bool> KvDeployment::WriteSurvivalInLogs(
-    const std::vector<const SimNode*>& core) {
-  absl::flat_hash_map<OpId, bool> kept;
-  for (const auto& oracles : oracles_) {
-    LineageOracle::Survivors survivors;
-    for (const SimNode* node : core) {
-      const replica::Replica* replica = node->FindReplica(oracles->group());
-      if (replica == nullptr || !node->Serves(oracles->group())) continue;
-      if (!core_->IsMember(node->id(), oracles->group())) continue;
-      if (node->id() == cluster_->Witness()) continue;
-      survivors.emplace_back(node->id(), replica->Inspect().applied.index);
-    }
-    if (!cluster_->sharded()) Kv(result_).forks = oracles->ForksFrom(survivors);
-    for (const auto& [op, has] : oracles->lineage().SurvivalByOp(survivors)) {
-      kept[op] |= has;
-    }
-  }
-  return kept;
 }
 
 void KvDeployment::CollectMetrics() {

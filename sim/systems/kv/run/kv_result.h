@@ -35,6 +35,9 @@ struct KvResult {
   std::vector<ExpiryRead> expiry_reads;
   // Only in runs with times to live or with cluster.keep_tombstones.
   PurgeResult purge;
+  std::vector<LastingMode> lasting_modes;
+  // A degraded mode has ended under load, so the rule was tested.
+  bool healed_under_load = false;
   // Unset unless the cluster became idle and served.
   std::optional<std::vector<Leak>> leaks;
   // Set only for leaderless models.

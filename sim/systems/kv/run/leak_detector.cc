@@ -1,6 +1,7 @@
 #include "sim/systems/kv/run/leak_detector.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <tuple>
 
@@ -20,6 +21,8 @@ using enum Leak::Kind;
 // cleanup after it.
 constexpr Nanos kCleanupTimeout =
     replica::SnapshotReceiver::kAbandonedAfter + 10 * kSecond;
+constexpr int kPageCountAttempts = 4;
+constexpr Nanos kPageCountPause = 130 * kMillisecond;
 // Beside its readers, a replica has about ten fibers: for its log and journal,
 // the applier, snapshots, maintenance and the scrub. A node has fewer.
 constexpr std::uint64_t kMaxFibersPerReplica = 16;
@@ -97,10 +100,13 @@ void AddResourceUsage(const Scenario& scenario, const replica::Replica& replica,
   add(kSessions, replica.Inspect().sessions, options.sessions.max_sessions);
   add(kLogBytes, LogBytes(options, disk),
       MaxLogBytes(scenario, replica, node.disk().free_bytes()));
+  add(kReadViews, held.read_views, 0);
+  const bool disk_is_full = node.disk().free_bytes() < options.reserve_bytes();
+  add(kMaintenanceWork, held.has_maintenance_work && !disk_is_full, 0);
   // EngineStats::files omits those that read views and running work hold. One
   // more may be left from a failed attempt to replace a file.
   const std::uint64_t files = replica.engine_stats().files;
-  if (files > 0 && held.read_views == 0 && !replica.engine()->HasWork()) {
+  if (files > 0 && held.read_views == 0 && !held.has_maintenance_work) {
     add(kFiles, CountFilesIn(options.engine.directory, disk), files + 1);
   }
 }
@@ -170,6 +176,34 @@ void LeakDetector::Measure() {
   next_poll_ = cluster_.now() + (cluster_.now() - first_poll_) / 8;
 }
 
+// An engine that cannot read its pages is judged by the final reads.
+std::vector<Leak> LeakDetector::FindUnusedBytes(RunLoop* loop) {
+  struct Count {
+    std::vector<Leak> leaks;
+    std::size_t pending = 0;
+  };
+  const auto count = std::make_shared<Count>();
+  for (const auto& node : cluster_.nodes()) {
+    if (!node->up() || recoverability_.IsWaived(*node)) continue;
+    for (const auto& replica : node->replicas()) {
+      const GroupId group = replica->group();
+      if (!node->Serves(group) || !recoverability_.IsMember(node->id(), group))
+        continue;
+      ++count->pending;
+      Leak leak{node->id(), cluster_.sharded() ? group.value() : 0,
+                kUnusedBytes};
+      node->runtime().Spawn(
+          "page count", [count, leak, engine = replica->engine()]() mutable {
+            leak.amount = engine->CountUnusedBytes().value_or(0);
+            if (leak.amount > 0) count->leaks.push_back(leak);
+            --count->pending;
+          });
+    }
+  }
+  loop->RunFor(kCleanupTimeout, [&count] { return count->pending == 0; });
+  return count->leaks;
+}
+
 void LeakDetector::Poll() {
   if (!result_.converged_after || cluster_.now() < next_poll_) return;
   if (!suspected_leaks_ || !suspected_leaks_->empty()) Measure();
@@ -181,6 +215,13 @@ void LeakDetector::Finish(RunLoop* loop) {
   if (!suspected_leaks_ || !suspected_leaks_->empty()) Measure();
   const auto none = [this] { return suspected_leaks_->empty(); };
   if (!none() && !loop->RunFor(kCleanupTimeout, none)) Measure();
+  next_poll_ = kNever;
+  // A step of the scrub holds pages for a moment.
+  for (int attempt = 0; none() || attempt > 0; ++attempt) {
+    suspected_leaks_ = FindUnusedBytes(loop);
+    if (none() || attempt == kPageCountAttempts) break;
+    loop->RunTo(cluster_.now() + kPageCountPause * (attempt + 1));
+  }
   if (!loop->has_ended_early()) Kv(result_).leaks = suspected_leaks_;
 }
 

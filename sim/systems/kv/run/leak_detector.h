@@ -42,6 +42,8 @@ class LeakDetector {
   void Measure();
   // The amounts that exceed their limits now.
   std::vector<Leak> ResourcesOverLimit();
+  // Runs the world while the engines count them.
+  std::vector<Leak> FindUnusedBytes(RunLoop* loop);
   // True if the group lacks a replica that a request may wait for.
   bool LacksReplica(const replica::Replica& leader) const;
 

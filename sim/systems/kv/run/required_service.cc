@@ -88,14 +88,16 @@ auto DesignRequirement::WaiversOf(const client::GroupNodes& group,
     const replication::Status* const status = state.StatusOf(node);
     return status != nullptr && status->role == replication::Role::kLeader;
   });
-  if (trouble.has_impaired_client || slow_leader ||
-      (!trouble.gray_nodes.empty() &&
-       !design.WithstandsOneWayLinks(scenario_))) {
+  if (trouble.has_impaired_client || slow_leader)
     return {Waiver::kNeedsNodes, Waiver::kNeedsNodes, Waiver::kNeedsNodes};
-  }
+  const bool is_partial =
+      !trouble.gray_nodes.empty() && !design.WithstandsOneWayLinks(scenario_);
   const auto waiver =
       [&](std::optional<ReadLevelSpec::Kind> read) -> std::optional<Waiver> {
-    if (design.CanServe(scenario_, state, read)) return std::nullopt;
+    if (design.CanServe(scenario_, state, read))
+      return is_partial ? std::optional(Waiver::kPartialPartition)
+                        : std::nullopt;
+    if (is_partial) return Waiver::kNeedsNodes;
     const auto why = WhyGroupCannotServe(scenario_, state, /*reads=*/false);
     return why ? why->waiver : Waiver::kNeedsNodes;
   };

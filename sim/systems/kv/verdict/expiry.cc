@@ -181,7 +181,9 @@ class ExpiryChecker {
                                 : read.called.ns - *read.expires_at;
     if (!IsWrong(version, error, read.returned.ns, expired ? &early_ : &late_))
       return;
-    reports::Finding finding{.kind = expired ? "early-expiry" : "late-expiry",
+    reports::Finding finding{.kind = expired
+                                         ? reports::FindingKind::kEarlyExpiry
+                                         : reports::FindingKind::kLateExpiry,
                              .key_text = read.key};
     finding.at_ns = read.returned.ns;
     finding.AddSentence("client ", read.client, " wrote ", read.key,
@@ -226,8 +228,8 @@ class ExpiryChecker {
     const Transaction& writer = *found->second;
     const Nanos early = writer.call_ns + writer.ttl_ns - by;
     if (writer.ttl_ns != 0 && !IsWrong(version, early, by, &early_)) return;
-    Add({.kind = "early-expiry", .key = version.first}, writer, by,
-        absl::StrCat("At ", TimestampText(by), " it had expired."),
+    Add({.kind = reports::FindingKind::kEarlyExpiry, .key = version.first},
+        writer, by, absl::StrCat("At ", TimestampText(by), " it had expired."),
         "a value does not expire early.");
   }
 
@@ -243,8 +245,8 @@ class ExpiryChecker {
     if (linearizable_) written = std::min(written, first_seen_[version]);
     const Nanos late = reader.called.ns - written - writer.ttl_ns;
     if (!IsWrong(version, late, reader.returned.ns, &late_)) return;
-    Add({.kind = "late-expiry", .key = version.first}, writer,
-        reader.returned.ns,
+    Add({.kind = reports::FindingKind::kLateExpiry, .key = version.first},
+        writer, reader.returned.ns,
         absl::StrCat("It was written by ", TimestampText(written), ". Client ",
                      reader.client, " began at ",
                      TimestampText(reader.called.ns), " and read the value",
@@ -262,7 +264,7 @@ class ExpiryChecker {
     // includes a millisecond for rounding, which does not matter here.
     const Nanos gap = reader.called.ns - finder.returned.ns + kMillisecond;
     if (!IsWrong(version, gap, reader.returned.ns, &revived_)) return;
-    Add({.kind = "revived-value", .key = version.first},
+    Add({.kind = reports::FindingKind::kRevivedValue, .key = version.first},
         *writers_[version.second], reader.returned.ns,
         absl::StrCat("At ", TimestampText(finder.returned.ns), " client ",
                      finder.client, " found it expired. Client ", reader.client,
@@ -287,14 +289,16 @@ class ExpiryChecker {
     if (writer.ttl_ns == 0 || writer.outcome != reports::Outcome::kOk) return;
     const Nanos shift = ShiftAt(end);
     if (shift > 0 && writer.return_ns + shift > run_.load_ended) return;
-    Add({.kind = "no-expiry", .key = version.first}, writer, end,
+    Add({.kind = reports::FindingKind::kNoExpiry, .key = version.first}, writer,
+        end,
         absl::StrCat("At ", TimestampText(end), " the value is still stored."),
         "a healthy group deletes expired values.");
   }
 
   void CheckPurged() {
     for (const std::string& key : Kv(run_).purge.unpurged_keys) {
-      reports::Finding finding{.kind = "no-purge", .key_text = key};
+      reports::Finding finding{.kind = reports::FindingKind::kNoPurge,
+                               .key_text = key};
       finding.at_ns = run_.ended_at - run_.load_began;
       finding.AddSentence("The replicas were allowed to purge ",
                           Pluralize(Kv(run_).purge.tombstones, "tombstone"),

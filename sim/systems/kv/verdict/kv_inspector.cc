@@ -92,7 +92,8 @@ void KvInspector::AddChecks(const Scenario& scenario, const RunResult& result,
   // phantoms: values that are seen although no accepted write produced them.
   for (reports::CheckResult& check : *checks) {
     const bool violated = check.status == reports::CheckStatus::kViolated;
-    if (violated && check.id == "phantoms") check.guaranteed = false;
+    if (violated && check.id == reports::kPhantomsCheck)
+      check.guaranteed = false;
   }
 }
 
@@ -134,6 +135,10 @@ void KvInspector::CompleteVerdict(const Scenario& scenario,
     verdict->rules.push_back(
         JudgeConflicts(scenario, result.ledger, *own.conflicts));
   }
+  if (own.healed_under_load && own.lasting_modes.empty())
+    verdict->rules.push_back({Rule::kHeals});
+  for (const LastingMode& mode : own.lasting_modes)
+    verdict->rules.push_back({Rule::kHeals, RuleStatus::kViolated, {}, mode});
   if (!own.leaks) return;
   if (own.leaks->empty()) verdict->rules.push_back({Rule::kNoLeak});
   for (const Leak& leak : *own.leaks) {

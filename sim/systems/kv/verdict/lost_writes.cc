@@ -107,7 +107,8 @@ reports::Finding LostWriteFinding(const reports::History& history,
                                   reports::OpIndex lost) {
   const Operation& write = history.op(lost);
   const bool leaderless = !write.log_position.present();
-  reports::Finding finding{.kind = "lost-ack", .key = write.key};
+  reports::Finding finding{.kind = reports::FindingKind::kLostAck,
+                           .key = write.key};
   finding.missed_write = lost;
   finding.ops.push_back(lost);
   reports::CompleteFinding(history, &finding);
@@ -202,7 +203,8 @@ void ExplainStaleReadsFromLogs(const RunResult& result,
   const std::vector<OpIndex>& lost = *Kv(result).writes_lost_from_replicas;
   for (reports::CheckResult& check : *checks) {
     for (reports::Finding& finding : check.findings) {
-      if (finding.kind != "lost-ack" || finding.cause_sentence_index == 0)
+      if (finding.kind != reports::FindingKind::kLostAck ||
+          finding.cause_sentence_index == 0)
         continue;
       const bool is_lost =
           std::binary_search(lost.begin(), lost.end(), finding.missed_write);
@@ -211,7 +213,7 @@ void ExplainStaleReadsFromLogs(const RunResult& result,
         reason = WhyLost(result, finding);
         continue;
       }
-      finding.kind = "stale-read";
+      finding.kind = reports::FindingKind::kStaleRead;
       reason = absl::StrCat(
           "At the end the replicas have ",
           reports::VersionText(result.history.op(finding.missed_write).op_id),
@@ -225,7 +227,7 @@ void AdjustForWriteConflicts(const WriteConflicts& conflicts,
   for (reports::CheckResult& check : *checks) {
     const std::uint64_t lost = conflicts.all_lost();
     const bool judged = lost > 0 || check.status != CheckStatus::kNotApplicable;
-    if (check.id != "lost-acks" || !judged) continue;
+    if (check.id != reports::kLostAcksCheck || !judged) continue;
     const std::uint64_t all = conflicts.acknowledged + conflicts.changes;
     check.violations = lost;
     check.coverage = all;
@@ -266,7 +268,7 @@ void AddWritesLostFromReplicas(const reports::History& history,
     return op.log_position.present();
   });
   for (CheckResult& check : *checks) {
-    if (check.id != "lost-acks") continue;
+    if (check.id != reports::kLostAcksCheck) continue;
     if (!lost.empty()) {
       AddLostWriteFindings(history, lost, &check);
     } else if (check.status != CheckStatus::kViolated && check.coverage > 0 &&

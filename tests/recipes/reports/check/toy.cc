@@ -11,7 +11,7 @@ CheckResult CheckToy(const HistoryIndex& index) {
       ++result.coverage;
       if (!index.history().op(op).Writes() || ++writes < 2) continue;
       Finding finding;
-      finding.kind = "second-value";
+      finding.kind = FindingKind::kLostUpdate;
       finding.key = key;
       finding.ops = {op};
       finding.explanation = {"Violated property: a key keeps its value."};
