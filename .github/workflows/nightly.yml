@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        check: [sanitizers, arm64, calibration, coverage, determinism, gallery, headers, included,
+        check: [sanitizers, arm64, calibration, claims, coverage, determinism, gallery, headers, included,
                 non-unity, overload, playground, questions, swarm, test-times, tidy, wrong-passes]
     runs-on: ubuntu-latest
     container:

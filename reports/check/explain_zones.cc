@@ -262,7 +262,7 @@ class ConflictExplainer {
     } else {
       ExplainBothOrders(c);
     }
-    Classification damage{"non-linearizable", ""};
+    Classification damage{FindingKind::kNonLinearizable, ""};
     if (c.a_called_op != kNoOp &&
         history_.op(c.a_called_op).ObservesVersion() && c.b_write != kNoOp &&
         !c.within_cas_chain) {

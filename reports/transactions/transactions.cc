@@ -361,7 +361,7 @@ class TransactionChecker {
     const bool first = !absl::c_linear_search(found_, anomaly);
     if (first) found_.push_back(anomaly);
     if (!Forbids(level_, anomaly)) return false;
-    if (!first) result_.AddExample({.kind = std::string(AnomalyName(anomaly))});
+    if (!first) result_.AddExample({.kind = FindingKindOf(anomaly)});
     return first;
   }
 

@@ -231,14 +231,15 @@ class ViolationList {
       return ReadabilityCost(*a) < ReadabilityCost(*b);
     });
     std::vector<CheckEvidence> all;
-    std::set<std::pair<Slice, std::optional<PhantomOrigin>>> kinds;
+    std::set<std::pair<reports::FindingKind, std::optional<PhantomOrigin>>>
+        kinds;
     for (const reports::Finding& first : check.findings) {
       evidence.origin = OriginOf(first);
       if (!kinds.emplace(first.kind, evidence.origin).second) continue;
       evidence.finding = **absl::c_find_if(by_effort, [&](const auto* one) {
         return one->kind == first.kind && OriginOf(*one) == evidence.origin;
       });
-      if (absl::StrCat("safety/", first.kind) == kLostAckId) {
+      if (first.kind == reports::FindingKind::kLostAck) {
         absl::c_move(EvidenceByFate(evidence, by_effort),
                      std::back_inserter(all));
       } else {

@@ -120,7 +120,8 @@ reports::Finding LostTxnFinding(const History& history, const Transaction& txn,
                            .key = key,
                            .proof_op_ids = {txn.op_id}};
   reports::CompleteFinding(history, &finding);
-  finding.at_ns = txn.return_ns;
+  // Only the final state shows the loss.
+  finding.at_ns = std::max(txn.return_ns, history.final_state().healed_ns);
   finding.explanation = {
       absl::StrCat("client ", txn.client, "'s transaction wrote ",
                    reports::VersionText(txn.op_id), " to ", finding.key_text,

@@ -7,6 +7,19 @@
 #include "sim/triage/trial_runner.h"
 
 namespace wringer::sim {
+namespace {
+
+bool IsPartOf(const Prevention& part, const Prevention& whole) {
+  const std::vector<std::string>& all = whole.change.settings;
+  return part.change.settings.size() < all.size() &&
+         std::ranges::all_of(
+             part.change.settings,
+             [&all](const auto& one) {
+               return std::ranges::find(all, one) != all.end();
+             });
+}
+
+}  // namespace
 
 void CountRepairedRuns(const Signature& failure, std::size_t runs,
                        ChangedRun changed, const RerunOptions& options,
@@ -29,8 +42,13 @@ void CountRepairedRuns(const Signature& failure, std::size_t runs,
       fix.runs_repaired += trial.passes;
     if (runner.stopped()) return;
   }
-  std::erase_if(counted,
-                [](const Prevention& fix) { return fix.runs_repaired == 0; });
+  std::erase_if(counted, [all = counted](const Prevention& fix) {
+    return fix.runs_repaired == 0 ||
+           std::ranges::any_of(all, [&fix](const Prevention& other) {
+             return IsPartOf(other, fix) &&
+                    other.runs_repaired >= fix.runs_repaired;
+           });
+  });
   std::ranges::stable_sort(counted, std::greater<>(),
                            &Prevention::runs_repaired);
   causes->preventions = std::move(counted);

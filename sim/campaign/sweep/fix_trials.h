@@ -16,8 +16,8 @@ using ChangedRun =
     absl::FunctionRef<ParseResult(std::size_t run, const SettingsChange&)>;
 
 // Sets the counts of each prevention to those of the `runs` failed runs. Drops
-// the preventions that repair none, and puts the best one first. Changes
-// nothing if the user stops it.
+// the preventions that repair none, or no more than a part of them does, and
+// puts the best one first. Changes nothing if the user stops it.
 void CountRepairedRuns(const Signature& failure, std::size_t runs,
                        ChangedRun changed, const RerunOptions& options,
                        Causes* causes);

@@ -92,8 +92,8 @@ std::vector<Site> RunInChild(const Scenario& probe) {
 Probes::Probes(const Scenario* base, SwarmFlags flags)
     : base_(*base), flags_(std::move(flags)), has_probes_(HasProbes(*base)) {}
 
-ParseResult Probes::GenerateFrom(const Scenario& changed, std::uint64_t seed) {
-  return GenerateRun(changed, seed,
+ParseResult Probes::Generate(std::uint64_t seed) {
+  return GenerateRun(base_, seed,
                      {.beyond_tolerance = flags_.beyond_fault_tolerance,
                       .feature = flags_.feature,
                       .sites = &SitesUpTo(swarm::LastProbeFor(seed))});

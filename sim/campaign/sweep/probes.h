@@ -24,9 +24,7 @@ class Probes {
   Probes(const Scenario* base, SwarmFlags flags);
 
   // GenerateRun, with the sites that this seed targets.
-  ParseResult Generate(std::uint64_t seed) { return GenerateFrom(base_, seed); }
-  // The same for the scenario with other settings.
-  ParseResult GenerateFrom(const Scenario& changed, std::uint64_t seed);
+  ParseResult Generate(std::uint64_t seed);
 
   // Call it with the record of any generated run. A probe that has crashed or
   // hung has reached nothing.

@@ -305,15 +305,11 @@ void Sweep::TryFixesOnFailedRuns(const FailureBucket& bucket,
   const auto changed = [&](std::size_t run, const SettingsChange& change) {
     const auto& [seed, path] = runs[run];
     const PlannedScenario& planned = *plan_.Find(path);
-    std::vector<std::string> settings = planned.is_kept()
-                                            ? VariationSettings(planned, seed)
-                                            : options_.settings;
-    absl::c_copy(change.settings, std::back_inserter(settings));
-    ParseResult result = LoadSwarm(planned.file(), settings);
+    // The generator would choose other faults for the changed design.
+    ParseResult result = ScenarioOf(planned, seed);
     if (!result.ok()) return result;
-    result = planned.has_probes
-                 ? probes_.at(path).GenerateFrom(*result.scenario, seed)
-                 : ScenarioOfSeed(FlagsOf(planned), *result.scenario, seed);
+    result = ParseScenario(DumpScenario(*result.scenario), "experiment",
+                           {.settings = change.settings});
     if (result.ok()) result.scenario->seed = seed;
     if (result.ok() && ForcesFullEnding(planned, seed))
       result.scenario->run.ending = Ending::kFull;

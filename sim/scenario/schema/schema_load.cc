@@ -320,7 +320,7 @@ std::vector<Field> ClientFields() {
       Value<Count32, &S::retries>(
           "retries",
           "max retries with the same request ID, not counting early resends "
-          "and redirects")
+          "and prompt refusals")
           .Between(0, 1'000),
       Value<DurationRangeCodec, &S::backoff>("backoff", "delay before a retry"),
       Value<FlagCodec, &S::preload>("preload",

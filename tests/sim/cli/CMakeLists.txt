@@ -83,6 +83,7 @@ foreach(
   labs
   tools
   shrink
+  verify
   workflow)
   wringer_cli_test(${name})
 endforeach()

@@ -42,6 +42,15 @@ wringer_add_test(NAME sim_wrong_passes_programs_test COMMAND with_guests ${code_
 set_tests_properties(sim_wrong_passes_library_test sim_wrong_passes_programs_test
                      PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
 
+set(claims python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/claims_test.py $<TARGET_FILE:wringer> ${PROJECT_SOURCE_DIR})
+wringer_add_test(NAME sim_claims_kv_test COMMAND ${claims} kv --failures 3)
+wringer_add_test(NAME sim_claims_library_test COMMAND ${claims} $<TARGET_FILE:logged_store> --failures 3)
+set_tests_properties(sim_claims_kv_test sim_claims_library_test PROPERTIES LABELS sim)
+foreach(system programs maelstrom)
+  wringer_add_test(NAME sim_claims_${system}_test COMMAND with_guests ${claims} ${system})
+  set_tests_properties(sim_claims_${system}_test PROPERTIES LABELS sim SKIP_RETURN_CODE 77)
+endforeach()
+
 set(contract python3 ${CMAKE_CURRENT_SOURCE_DIR}/contract_test.py)
 wringer_add_test(NAME sim_contract_kv_test COMMAND ${contract} $<TARGET_FILE:wringer> kv)
 wringer_add_test(NAME sim_contract_library_test COMMAND ${contract} $<TARGET_FILE:broken_store> library)
