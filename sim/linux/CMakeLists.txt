@@ -96,6 +96,7 @@ wringer_library(
   sim_guest
   SOURCES
     syscalls/aio_syscalls.cc
+    syscalls/sync_errors.cc
     syscalls/syscall_data.cc
     syscalls/syscalls.cc
     syscalls/container_syscalls.cc

@@ -29,6 +29,8 @@
 #include "sim/linux/audit.h"
 #include "sim/linux/coverage.h"
 #include "sim/linux/host/node_files.h"
+#include "sim/linux/net/name_server.h"
+#include "sim/linux/net/tcp_connection.h"
 #include "sim/world/core/node_runtime.h"
 #include "sim/world/disk/sim_disk.h"
 #include "sim/world/net/sim_network.h"
@@ -248,6 +250,7 @@ struct GuestOptions {
   // and reported as unsupported.
   Nanos max_cpu_without_syscall = 30 * kSecond;
   bool parks_go_monitor = false;  // see kernel/go_monitor.h
+  TcpBehavior tcp{};
   // Each call is an event of the world that belongs to no node, so these may
   // call any function of Guests.
   std::function<void(const OutputLine&)> on_line{};
@@ -397,6 +400,8 @@ class Guests {
                                   absl::FunctionRef<bool(Slice)> matches,
                                   std::uint64_t key) = 0;
   // True if a guest accepts TCP connections on this port of the node.
+  // What the DNS server of each node knows now.
+  virtual std::vector<HostRecord> DnsRecords() const = 0;
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
   // How often the node has stopped listening there. REQUIRES: it is up.
   virtual std::uint64_t CountClosings(NodeId node,

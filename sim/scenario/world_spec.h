@@ -60,6 +60,9 @@ struct NetworkSpec {
   // unlimited.
   std::optional<std::uint64_t> port;
   std::vector<LinkSpec> links;
+  // Only for programs; see guest::TcpBehavior.
+  Ppm split = 0;
+  bool unreachable = false;
   bool operator==(const NetworkSpec&) const = default;
 };
 

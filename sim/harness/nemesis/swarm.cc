@@ -29,6 +29,13 @@ NetworkSpec DrawLinks(RandomStream random) {
   return network;
 }
 
+// Each piece costs a packet and a syscall, so few runs split most segments.
+void DrawTcp(RandomStream random, NetworkSpec* network) {
+  network->split =
+      OneOf<Ppm>(&random, {0, 0, 0, 0, 30'000, 30'000, 200'000, 600'000});
+  network->unreachable = random.Below(3) == 0;
+}
+
 // Real servers batch their syncs. Small C++ programs seldom do, and a hard disk
 // could not carry their load even without faults. What only POSIX allows,
 // and no default mount on Linux does, is `beyond` what programs must survive.
@@ -151,6 +158,8 @@ Scenario DrawWorldSwarm(const FixedKeys& fixed, std::uint64_t seed,
   s.faults = {};
   s.network = DrawLinks({seed, PurposeId("world-swarm.network")});
   s.network.links = fixed.base().network.links;
+  if (SchemaOf(s).HasKey("network.split"))
+    DrawTcp({seed, PurposeId("world-swarm.tcp")}, &s.network);
   RandomStream random(seed, PurposeId("world-swarm.clocks"));
   const Nanos offset = OneOf<Nanos>(&random, {0, 0, 50 * kMillisecond});
   s.clocks.offset = {-offset, offset};

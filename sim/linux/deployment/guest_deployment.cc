@@ -80,6 +80,7 @@ absl::Status GuestDeployment::CreateGuests(std::vector<guest::GuestNode> nodes,
   };
   WatchForTriggers(&options);
   options.parks_go_monitor = scenario().run.park_go_monitor;
+  options.tcp = {scenario().network.split, scenario().network.unreachable};
   options.coverage = run_options_.coverage;
   options.crash_directory = run_options_.output_directory;
   options.out_of_time = testbed().options.out_of_time;

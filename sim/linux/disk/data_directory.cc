@@ -147,6 +147,18 @@ std::shared_ptr<SimFile> DataDirectory::FileOf(FileNumber number) const {
   return found == disk_files_.end() ? nullptr : found->second.file;
 }
 
+std::uint64_t DataDirectory::CutToSpace(const MirrorFile& file,
+                                        std::uint64_t offset,
+                                        std::uint64_t size) const {
+  const std::shared_ptr<SimFile> target = FileOf(file.number);
+  return target == nullptr ? size : target->CutToSpace(offset, size);
+}
+
+bool DataDirectory::TakeWriteBackFailure() {
+  const std::uint64_t failures = disk_->stats().syncs_failed;
+  return std::exchange(reported_failures_, failures) != failures;
+}
+
 std::string DataDirectory::MismatchReason() const {
   if (!mismatch_reason_.empty()) return mismatch_reason_;
   if (!recording_.untracked_actions.empty())
@@ -229,8 +241,15 @@ std::shared_ptr<DiskRequest> DataDirectory::EndSyscall(
   if (notable && on_sync_or_rename_)
     on_sync_or_rename_(runtime_->id(), *notable);
   if (notable && notable->is_sync()) {
-    return Submit(
-        [sync = MakeSyncTask(*notable)](DiskRequest&) { return sync(); });
+    const FileNumber file =
+        notable->kind == OperationKind::kSyncDirectory ? 0 : notable->file;
+    return Submit([sync = MakeSyncTask(*notable), file,
+                   failed = failed_syncs_](DiskRequest& request) {
+      const absl::Status status = sync();
+      request.synced_file = file;
+      if (!status.ok()) failed->insert(file);
+      return status;
+    });
   }
   if (!notable && until <= runtime_->world()->now()) return nullptr;
   return Submit([runtime = runtime_, until](DiskRequest&) {

@@ -13,6 +13,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -27,8 +28,9 @@ namespace wringer::sim::guest {
 // A disk request for which a thread waits. A fault may block it forever.
 struct DiskRequest {
   bool done = false;
-  int error = 0;      // errno
-  std::string bytes;  // of a read
+  int error = 0;               // errno
+  std::string bytes;           // of a read
+  FileNumber synced_file = 0;  // if it is the sync of a file
   // Called when the request is done, on a fiber of the node. Must not yield.
   std::function<void()> on_done;
 };
@@ -70,6 +72,18 @@ class DataDirectory {
   void SetModified(const MirrorFile& file, Nanos at);
   std::uint64_t TotalBytes() const { return disk_->options().capacity_bytes; }
   std::uint64_t FreeBytes() const { return file_system_->FreeBytes(); }
+
+  // See SimFile::CutToSpace.
+  std::uint64_t CutToSpace(const MirrorFile& file, std::uint64_t offset,
+                           std::uint64_t size) const;
+  // True once for each time that syncs of the file have failed.
+  bool TakeSyncFailure(FileNumber file) {
+    return failed_syncs_->erase(file) > 0;
+  }
+  // True once if any write-back has failed since the last call, as for syncfs.
+  bool TakeWriteBackFailure();
+  // See TracedDirectoryMirror::NoteWatch.
+  void NoteWatch(const struct stat& file) { mirror_.NoteWatch(KeyOf(file)); }
 
   // ---- before a call; the requests fail with EIO or ENOSPC ----
   // The call will change `file`, and needs space up to byte `end`.
@@ -137,6 +151,10 @@ class DataDirectory {
   Caller* caller_ = nullptr;  // belongs to file_system_
   std::shared_ptr<SimFileSystem> file_system_;
   Recording recording_;
+  // Shared with the requests, which may outlive this object.
+  const std::shared_ptr<std::set<FileNumber>> failed_syncs_ =
+      std::make_shared<std::set<FileNumber>>();
+  std::uint64_t reported_failures_ = disk_->stats().syncs_failed;
   TracedDirectoryMirror mirror_;
   SyscallReader reader_;
   std::map<FileNumber, DiskFile> disk_files_;

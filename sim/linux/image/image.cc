@@ -99,10 +99,15 @@ struct ImageCandidate {
   std::vector<std::string> tags;
 };
 
-// "redis" matches "docker.io/library/redis:latest".
-bool MatchesTag(const std::string& known, const std::string& tag) {
-  return absl::EndsWith("/" + known, "/" + tag) ||
-         absl::EndsWith("/" + known, "/" + tag + ":latest");
+// Without what Docker and Podman add to a short name:
+// "docker.io/library/redis:latest" becomes "redis".
+Slice ShortImageName(Slice name) {
+  absl::ConsumeSuffix(&name, ":latest");
+  if (!absl::ConsumePrefix(&name, "localhost/")) {
+    absl::ConsumePrefix(&name, "docker.io/");
+    absl::ConsumePrefix(&name, "library/");
+  }
+  return name;
 }
 
 absl::StatusOr<const Json*> ChooseImage(const std::vector<ImageCandidate>& all,
@@ -115,7 +120,8 @@ absl::StatusOr<const Json*> ChooseImage(const std::vector<ImageCandidate>& all,
   for (const ImageCandidate& candidate : all) {
     for (const std::string& known : candidate.tags) {
       if (known.empty()) continue;
-      if (!tag.empty() && MatchesTag(known, tag)) return candidate.entry;
+      if (!tag.empty() && ShortImageName(known) == ShortImageName(tag))
+        return candidate.entry;
       tags.push_back(known);
     }
   }
@@ -173,7 +179,12 @@ absl::StatusOr<Manifest> ReadOciManifest(const std::string& layout,
            {std::string(TextMember(notes, "org.opencontainers.image.ref.name")),
             std::string(TextMember(notes, "io.containerd.image.name"))}});
     }
-    if (depth > 0 && all.size() > 1) all.resize(1);  // variants of the CPU
+    if (depth > 0 && all.size() > 1) {
+      // Of several variants of the CPU, every machine can run the lowest.
+      all = {*std::ranges::min_element(all, {}, [](const ImageCandidate& one) {
+        return TextMember(Member(*one.entry, "platform"), "variant");
+      })};
+    }
     WR_ASSIGN_OR_RETURN(const Json* const entry,
                         ChooseImage(all, std::exchange(tag, "")));
     path = BlobPath(*entry);

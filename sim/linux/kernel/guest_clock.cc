@@ -34,10 +34,24 @@ Nanos GuestClock::Monotonic() {
              std::max(latest_monotonic_, runtime_->Monotonic() + ahead);
 }
 
+bool IsWallClock(int clock) {
+  return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
+         clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
+}
+
 Nanos GuestClock::OffsetOf(int clock) const {
-  const bool wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE ||
-                    clock == CLOCK_REALTIME_ALARM || clock == CLOCK_TAI;
-  return wall ? runtime_->Wall() - runtime_->Monotonic() : 0;
+  return IsWallClock(clock) ? runtime_->Wall() - runtime_->Monotonic() : 0;
+}
+
+Nanos GuestClock::OnWallClockSet() {
+  const Nanos back = std::exchange(wall_offset_, runtime_->wall_offset()) -
+                     runtime_->wall_offset();
+  for (IntervalTimer* timer : timers_) {
+    if (!timer->follows_wall_clock_ || back == 0) continue;
+    if (timer->deadline_ != kNever) timer->alarm_.Set(timer->deadline_ += back);
+    if (timer->on_clock_set_) timer->on_clock_set_();
+  }
+  return back;
 }
 
 void GuestClock::PublishToGuest() {
@@ -66,12 +80,17 @@ IntervalTimer::IntervalTimer(NodeRuntime* runtime, GuestClock* clock,
                              std::function<void(std::uint64_t)> expire)
     : clock_(clock),
       on_expiry_(std::move(expire)),
-      alarm_(runtime, [this] { OnAlarm(); }) {}
+      alarm_(runtime, [this] { OnAlarm(); }) {
+  clock_->timers_.push_back(this);
+}
+
+IntervalTimer::~IntervalTimer() { std::erase(clock_->timers_, this); }
 
 void IntervalTimer::Set(const itimerspec& setting, int clock, bool absolute) {
   const Nanos value = ToNanos(setting.it_value);
   interval_ = ToNanos(setting.it_interval);
   if (interval_ == kNever) interval_ = 0;
+  follows_wall_clock_ = absolute && IsWallClock(clock);
   deadline_ = value == 0 || value == kNever ? kNever
               : absolute                    ? clock_->ToMonotonic(clock, value)
                                             : clock_->Monotonic() + value;

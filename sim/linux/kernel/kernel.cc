@@ -15,10 +15,23 @@ Kernel::Kernel(SharedKernelState* run, NetworkStack* network, StartLog* log,
       schedule_random_(key, PurposeId("guest.order")),
       entropy_(key, PurposeId("guest.entropy")) {
   shared_state_.kernels.push_back(this);
+  runtime()->OnWallClockSet([this] { OnWallClockSet(); });
+}
+
+void Kernel::OnWallClockSet() {
+  const Nanos back = clock_.OnWallClockSet();
+  for (const auto& process : processes_) {
+    for (const auto& thread : process->threads) {
+      if (!thread->call.follows_wall_clock || !thread->call.deadline) continue;
+      *thread->call.deadline += back;
+      Wake(*thread);
+    }
+  }
 }
 
 Kernel::~Kernel() {
   stopping_ = true;
+  runtime()->OnWallClockSet(nullptr);
   const std::vector<Kernel*> peers = KernelsSharingDisk();
   std::erase(shared_state_.kernels, this);
   data_directory_.reset();

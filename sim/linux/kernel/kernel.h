@@ -179,6 +179,7 @@ class Kernel {
   // The others that use the same disk. Their guests may wait for a lock, a FIFO
   // or a Unix socket of ours.
   std::vector<Kernel*> KernelsSharingDisk() const;
+  void OnWallClockSet();
   void WakeLocalThreads(WakeEvent change);
   void RunTurn();
   void PollDescriptors();

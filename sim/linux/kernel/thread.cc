@@ -44,6 +44,11 @@ void Thread::SetDeadline(Nanos deadline) {
   call.deadline = waits ? deadline + kTimerSlack : deadline;
 }
 
+void Thread::SetDeadlineOnClock(int clock, Nanos time) {
+  call.follows_wall_clock = IsWallClock(clock) && time != kNever;
+  SetDeadline(kernel.clocks().ToMonotonic(clock, time));
+}
+
 bool Thread::DeadlineExpired() {
   return call.deadline && kernel.clocks().Monotonic() >= *call.deadline;
 }

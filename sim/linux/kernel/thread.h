@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -49,6 +50,8 @@ struct SyscallState {
   long number = 0;
   Arguments arguments{};
   std::optional<Nanos> deadline{};  // on the guests' monotonic clock
+  bool follows_wall_clock =
+      false;  // `deadline` moves if a fault sets that clock
   std::uint64_t bytes_done = 0;
   std::uint64_t items_done = 0;  // messages of recvmmsg, requests of io_submit
   // The part that must happen only once is done.
@@ -64,6 +67,7 @@ struct SyscallState {
   std::shared_ptr<DiskRequest> disk_request{};
   int lock_holder = 0;  // the process for which F_SETLKW waits
   bool has_blocked = false;
+  bool has_other_arguments = false;  // than the guest's, as for a short write
   // The files whose descriptors were closed after that, by the index of the
   // argument. See closed_files.h.
   std::map<std::size_t, Descriptor> closed_files{};
@@ -88,6 +92,7 @@ struct Thread {
   // Only the first timeout or deadline of a call counts.
   void SetTimeout(Nanos timeout);
   void SetDeadline(Nanos deadline);
+  void SetDeadlineOnClock(int clock, Nanos time);  // CLOCK_REALTIME or the like
   bool DeadlineExpired();
   Nanos TimeLeft();
   // True if a signal would interrupt the call. If not, the next one wakes the
@@ -188,7 +193,8 @@ struct Process {
   std::optional<SignalAction> trap_action{};  // unless it is the default
   // It belongs to GuestNode::command on a node with a disk.
   bool is_server = false;
-  bool after_disk_error = false;  // see ProcessCrash
+  bool after_disk_error = false;           // see ProcessCrash
+  std::set<int> unreported_sync_errors{};  // descriptors; see sync_errors.h
   // One list for each mapping, sorted by address. Forked processes share the
   // lists, which also have the breakpoints that were removed from memory.
   std::vector<std::shared_ptr<const std::vector<Breakpoint>>> breakpoints{};

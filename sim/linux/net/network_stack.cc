@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "engine/base/random.h"
 
 namespace wringer::sim::guest {
@@ -45,8 +47,13 @@ void Unbind(Endpoint local, std::uint64_t owner, Bindings* bound) {
 
 }  // namespace
 
-NetworkStack::NetworkStack(SimNetwork* network, NodeRuntime* runtime)
+NetworkStack::NetworkStack(SimNetwork* network, NodeRuntime* runtime,
+                           TcpBehavior tcp)
     : runtime_(runtime),
+      tcp_behavior_(tcp),
+      split_random_(runtime->world()->seed(), PurposeId("tcp.split"),
+                    std::uint64_t{runtime->id().value()} << 32 |
+                        runtime->incarnation().value()),
       address_(AddressOf(runtime->id())),
       bus_(network, runtime),
       last_connection_id_(std::uint64_t{runtime->id().value()} << 48 |
@@ -227,6 +234,22 @@ void NetworkStack::DeliverLoopback() {
 
 void NetworkStack::OnMessage(NodeId from, Slice bytes) {
   if (from != runtime_->id()) OnPacket(bytes);
+}
+
+std::optional<Endpoint> NetworkStack::Resolve(Slice host_and_port) {
+  if (const std::optional<Endpoint> literal = ParseEndpoint(host_and_port))
+    return literal;
+  const std::size_t colon = host_and_port.rfind(':');
+  if (colon == Slice::npos || !dns_records_callback_) return std::nullopt;
+  for (const HostRecord& host : dns_records_callback_()) {
+    for (const std::string& name : host.names) {
+      if (!absl::EqualsIgnoreCase(name, host_and_port.substr(0, colon)))
+        continue;
+      return ParseEndpoint(
+          absl::StrCat(AddressText(host.address), host_and_port.substr(colon)));
+    }
+  }
+  return std::nullopt;
 }
 
 void NetworkStack::OnDnsQuery(const Packet& query) {

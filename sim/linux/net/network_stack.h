@@ -13,11 +13,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "engine/base/random.h"
 #include "sim/linux/net/name_server.h"
 #include "sim/linux/net/packet.h"
 #include "sim/linux/net/tcp_connection.h"
@@ -36,7 +38,7 @@ class NetworkStack final : private env::MessageReceiver {
 
   // REQUIRES: runtime->alive(), and the node has no other SimBus. The stack
   // must outlive every use of its connections.
-  NetworkStack(SimNetwork* network, NodeRuntime* runtime);
+  NetworkStack(SimNetwork* network, NodeRuntime* runtime, TcpBehavior tcp = {});
 
   NodeRuntime* runtime() const { return runtime_; }
   Address address() const { return address_; }
@@ -94,6 +96,9 @@ class NetworkStack final : private env::MessageReceiver {
     on_literal_address_ = std::move(on_literal_address);
   }
 
+  // Resolves "HOST:PORT", with an address or a name that the DNS server knows.
+  std::optional<Endpoint> Resolve(Slice host_and_port);
+
   // Delivers the packets that the machine has sent to itself, and their
   // responses. Linux does that before the sending syscall returns. Without this
   // call, it happens in the node's next event.
@@ -126,6 +131,8 @@ class NetworkStack final : private env::MessageReceiver {
   using Bindings = std::map<Endpoint, std::map<std::uint64_t, Handler>>;
 
   NodeRuntime* const runtime_;
+  const TcpBehavior tcp_behavior_;
+  RandomStream split_random_;
   Address address_;
   SimBus bus_;
   bool powered_ = true;

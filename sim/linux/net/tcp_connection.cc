@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "engine/base/check.h"
+#include "engine/base/random.h"
 #include "sim/linux/net/network_stack.h"
 
 namespace wringer::sim::guest {
@@ -14,8 +15,23 @@ constexpr Nanos kSynTimeout = kSecond;
 constexpr Nanos kMinRetransmitTimeout = 200 * kMillisecond;
 constexpr Nanos kMaxRetransmitTimeout = 120 * kSecond;
 constexpr Nanos kFinTimeout = 60 * kSecond;
+// Linux sends three ARP requests, one each second.
+constexpr Nanos kUnreachableAfter = 3 * kSecond;
+constexpr Nanos kMinSplitPause = 20 * kMicrosecond;
+constexpr Nanos kMaxSplitPause = 500 * kMicrosecond;
 constexpr int kSynRetries = 6;
 constexpr int kDataRetries = 15;
+
+// Headers are short and trailers come last, so cuts near the ends matter most.
+// REQUIRES: size > 1.
+std::uint64_t DrawCut(std::uint64_t size, RandomStream* random) {
+  constexpr std::uint64_t kNearEnd = 8;
+  const std::uint64_t near = 1 + random->Below(std::min(size - 1, kNearEnd));
+  const std::uint64_t place = random->Below(4);
+  return place == 0   ? near
+         : place == 1 ? size - near
+                      : 1 + random->Below(size - 1);
+}
 
 }  // namespace
 
@@ -26,18 +42,22 @@ TcpConnection::TcpConnection(NetworkStack* stack, std::uint64_t id,
       local_(local),
       remote_(remote),
       state_(state),
-      alarm_(stack->runtime(), [this] { OnAlarm(); }) {}
+      alarm_(stack->runtime(), [this] { OnAlarm(); }),
+      pause_(stack->runtime(), [this] { Transmit(); }) {}
 
 void TcpConnection::BeginHandshake() {
-  waiting_since_ = stack_->runtime()->Monotonic();
+  if (retries_ == 0) waiting_since_ = stack_->runtime()->Monotonic();
   SendControl(state_ == State::kConnecting ? Packet::Kind::kSyn
                                            : Packet::Kind::kSynAck);
   SetAlarm();
 }
 
 void TcpConnection::set_timeouts(const TcpTimeouts& timeouts) {
+  const bool has_new_limit = timeouts.user_timeout != timeouts_.user_timeout;
   timeouts_ = timeouts;
-  if (state_ == State::kOpen && acknowledged_offset_ == queued_end())
+  if (state_ == State::kEnded) return;
+  if (has_new_limit ||
+      (state_ == State::kOpen && acknowledged_offset_ == queued_end()))
     SetAlarm();
 }
 
@@ -118,8 +138,18 @@ void TcpConnection::Transmit() {
   // A FIN needs no room in the window.
   const std::uint64_t end =
       peer_window_end_ >= total_queued_bytes_ ? queued_end() : peer_window_end_;
-  while (transmitted_offset_ < end)
-    transmitted_offset_ = SendSegment(transmitted_offset_, end);
+  const std::uint32_t split_ppm =
+      stack_->IsLocal(remote_.address) ? 0 : stack_->tcp_behavior_.split_ppm;
+  RandomStream& random = stack_->split_random_;
+  while (transmitted_offset_ < end && !pause_.is_set()) {
+    std::uint64_t size = std::min(end - transmitted_offset_, kSegmentBytes);
+    if (size > 1 && split_ppm > 0 && random.Chance(split_ppm)) {
+      size = DrawCut(size, &random);
+      pause_.SetAfter(random.Between(kMinSplitPause, kMaxSplitPause));
+    }
+    transmitted_offset_ =
+        SendSegment(transmitted_offset_, transmitted_offset_ + size);
+  }
 }
 
 // ---------------------------------------------------------------- receiving
@@ -195,11 +225,24 @@ void TcpConnection::RestartAlarm() {
   SetAlarm();
 }
 
+Nanos TcpConnection::PatienceForResponse() const {
+  const Nanos limit =
+      timeouts_.user_timeout > 0 ? timeouts_.user_timeout : kNever;
+  return state_ == State::kConnecting &&
+                 stack_->tcp_behavior_.reports_unreachable
+             ? std::min(limit, kUnreachableAfter)
+             : limit;
+}
+
 void TcpConnection::SetAlarm() {
-  if (state_ != State::kOpen) return alarm_.SetAfter(kSynTimeout << retries_);
-  if (acknowledged_offset_ < queued_end()) {
-    const Nanos first = kMinRetransmitTimeout + round_trip_;
-    return alarm_.SetAfter(std::min(first << retries_, kMaxRetransmitTimeout));
+  if (state_ != State::kOpen || acknowledged_offset_ < queued_end()) {
+    const Nanos first = state_ != State::kOpen
+                            ? kSynTimeout
+                            : kMinRetransmitTimeout + round_trip_;
+    const Nanos waited = stack_->runtime()->Monotonic() - waiting_since_;
+    return alarm_.SetAfter(
+        std::min({first << std::min(retries_, kDataRetries),
+                  kMaxRetransmitTimeout, PatienceForResponse() - waited}));
   }
   if (closed_by_owner_) return alarm_.SetAfter(kFinTimeout);
   if (!timeouts_.keepalive) return alarm_.Cancel();
@@ -207,18 +250,24 @@ void TcpConnection::SetAlarm() {
                                 : timeouts_.keepalive_interval);
 }
 
+// TCP_USER_TIMEOUT replaces the numbers of retransmissions and probes (tcp(7)).
 bool TcpConnection::HasTimedOut() const {
-  if (state_ != State::kOpen) return retries_ == kSynRetries;
-  if (acknowledged_offset_ == queued_end()) {
-    return closed_by_owner_ || retries_ >= timeouts_.keepalive_probes;
-  }
-  const Nanos waited = stack_->runtime()->Monotonic() - waiting_since_;
-  return retries_ >= kDataRetries ||
-         (timeouts_.user_timeout > 0 && waited >= timeouts_.user_timeout);
+  const bool is_late =
+      stack_->runtime()->Monotonic() - waiting_since_ >= PatienceForResponse();
+  if (state_ != State::kOpen) return is_late || retries_ == kSynRetries;
+  const bool is_idle = acknowledged_offset_ == queued_end();
+  if (is_idle && closed_by_owner_) return true;
+  if (timeouts_.user_timeout > 0) return is_late && (!is_idle || retries_ > 0);
+  return retries_ >= (is_idle ? timeouts_.keepalive_probes : kDataRetries);
 }
 
 void TcpConnection::OnAlarm() {
-  if (HasTimedOut()) return End(TcpError::kTimedOut);
+  if (HasTimedOut()) {
+    const bool knows_why =
+        stack_->tcp_behavior_.reports_unreachable &&
+        stack_->runtime()->Monotonic() - waiting_since_ >= kUnreachableAfter;
+    return End(knows_why ? TcpError::kUnreachable : TcpError::kTimedOut);
+  }
   ++retries_;
   if (state_ != State::kOpen) return BeginHandshake();
   if (acknowledged_offset_ < transmitted_offset_) {
@@ -237,6 +286,7 @@ void TcpConnection::End(TcpError error) {
   error_ = error;
   send_buffer_ = {};
   alarm_.Cancel();
+  pause_.Cancel();
   if (error == TcpError::kNone && is_active_closer_)
     stack_->EnterTimeWait(id_, *this);
   stack_->RemoveConnection(id_);

@@ -21,7 +21,22 @@ namespace wringer::sim::guest {
 
 class NetworkStack;
 
-enum class TcpError : std::uint8_t { kNone, kRefused, kReset, kTimedOut };
+enum class TcpError : std::uint8_t {
+  kNone,
+  kRefused,
+  kReset,
+  kTimedOut,
+  kUnreachable,
+};
+
+// What a network may do, and a given run does.
+struct TcpBehavior {
+  // The share of the segments to other machines that are cut at a seeded point.
+  // The rest follows after a short pause.
+  std::uint32_t split_ppm = 0;
+  // As if nobody answered ARP for a machine that does not respond.
+  bool reports_unreachable = false;
+};
 
 // The socket options that decide when a silent peer counts as gone. The
 // defaults are those of Linux.
@@ -98,6 +113,8 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
   // Restarts the timeouts after a packet from the peer.
   void RestartAlarm();
   void SetAlarm();
+  // How long the connection may wait for a response to its data or its SYN.
+  Nanos PatienceForResponse() const;
   bool HasTimedOut() const;
   void End(TcpError error);
   void NotifyOwner();
@@ -142,6 +159,7 @@ class TcpConnection : public std::enable_shared_from_this<TcpConnection> {
 
   TcpTimeouts timeouts_;
   Alarm alarm_;
+  Alarm pause_;  // while it is set, the rest of a split segment waits
   int retries_ = 0;
   Nanos waiting_since_ = 0;  // for the oldest unacknowledged byte
   Nanos round_trip_ = 0;     // of the handshake

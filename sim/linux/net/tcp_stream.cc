@@ -10,10 +10,11 @@ namespace {
 
 absl::Status StatusOfTcpError(TcpError error) {
   return absl::UnavailableError(
-      error == TcpError::kRefused    ? "connection refused"
-      : error == TcpError::kReset    ? "connection reset"
-      : error == TcpError::kTimedOut ? "connection timed out"
-                                     : "connection closed by the peer");
+      error == TcpError::kRefused       ? "connection refused"
+      : error == TcpError::kReset       ? "connection reset"
+      : error == TcpError::kUnreachable ? "no route to host"
+      : error == TcpError::kTimedOut    ? "connection timed out"
+                                        : "connection closed by the peer");
 }
 
 }  // namespace

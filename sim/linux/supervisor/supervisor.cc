@@ -295,7 +295,7 @@ class Supervisor final : public Guests {
       Machine& machine, std::shared_ptr<DataDirectory>* data);
   void AddDisk(Machine& machine);
   std::string HostsFile(const Machine& reader) const;
-  std::vector<HostRecord> DnsRecords() const;
+  std::vector<HostRecord> DnsRecords() const override;
   void NoteLiteralAddress(Address address);
   CommandId NewCommand() { return CommandId(++commands_); }
   absl::Status Launch(const Command& command, const std::string& text);
@@ -551,7 +551,8 @@ absl::Status Supervisor::StartIdle(NodeId node) {
   NodeRuntime* runtime = machine.node.runtime;
   if (machine.network == nullptr) {
     runtime->Boot();
-    machine.network = std::make_unique<NetworkStack>(network_, runtime);
+    machine.network =
+        std::make_unique<NetworkStack>(network_, runtime, options_.tcp);
     machine.network->set_address(machine.address);
     machine.network->StartDnsServer(
         [this] { return DnsRecords(); },

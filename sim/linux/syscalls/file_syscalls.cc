@@ -16,6 +16,7 @@
 #include "sim/linux/kernel/closed_files.h"
 #include "sim/linux/syscalls/internet_socket.h"
 #include "sim/linux/syscalls/proc_files.h"
+#include "sim/linux/syscalls/sync_errors.h"
 #include "sim/linux/syscalls/syscalls.h"
 #include "sim/linux/tracer/host_io.h"
 
@@ -207,8 +208,24 @@ Outcome Chown(Thread& thread) {
 
 // The real calls would sync the disks of the host.
 Outcome Sync(Thread& thread) {
-  if (DataDirectory* data = thread.kernel.data_directory()) data->SyncAll();
-  return 0;
+  DataDirectory* const data = thread.kernel.data_directory();
+  if (data == nullptr) return 0;
+  data->SyncAll();
+  if (thread.call.number != SYS_syncfs) return 0;
+  const OpenFile file(thread, thread.int_arg(0));
+  if (!file.valid()) return -EBADF;
+  if (data->Find(file.status) == nullptr || !data->TakeWriteBackFailure())
+    return 0;
+  thread.kernel.NoteDiskError("syncfs", "", EIO);
+  return -EIO;
+}
+
+Outcome InotifyAddWatch(Thread& thread) {
+  DataDirectory* const data = thread.kernel.data_directory();
+  const std::optional<struct stat> status =
+      thread.kernel.sandbox().Stat(GuestPath(thread, AT_FDCWD, thread.arg(1)));
+  if (data != nullptr && status) data->NoteWatch(*status);
+  return Outcome::PassThrough();
 }
 
 Outcome Mmap(Thread& thread) {
@@ -239,6 +256,10 @@ void HoldFilesBeforeClose(Thread& thread) {
 
 Outcome Close(Thread& thread) {
   HoldFilesBeforeClose(thread);
+  if (thread.call.number != SYS_close_range) {
+    thread.process.unreported_sync_errors.erase(
+        thread.int_arg(thread.call.number == SYS_close ? 0 : 1));
+  }
   thread.kernel.WakeAll(WakeEvent::kResourceReleased);
   const bool closes_socket =
       thread.call.number == SYS_close && !thread.call.one_time_work_done &&
@@ -528,12 +549,17 @@ Outcome RunDiskSyscall(Thread& thread, DiskPrecheck admit) {
     if (call.disk_request != nullptr && call.disk_request->error != 0)
       return -call.disk_request->error;
     call.one_time_work_done = true;
-    call.result = RunSparseFallocate(thread);
+    call.result = call.has_other_arguments ? thread.tracee.RunOtherSyscall(
+                                                 call.number, call.arguments)
+                                           : RunSparseFallocate(thread);
     call.disk_request =
         call.result < 0 ? nullptr : ApplyToDisk(thread, traced, call.result);
   }
   if (call.disk_request == nullptr) return call.result;
   if (!call.disk_request->done) return thread.WaitForDisk();
+  if (const FileNumber synced = call.disk_request->synced_file;
+      synced != 0 && TakeSyncErrorOfDescriptor(thread, synced))
+    call.disk_request->error = EIO;
   return call.disk_request->error != 0 ? -call.disk_request->error
                                        : call.result;
 }
@@ -570,7 +596,8 @@ void AddFileSyscalls(SyscallTable* table) {
       on_disk);
   table->Handle({SYS_chown, SYS_fchown, SYS_lchown, SYS_fchownat}, Chown);
   table->Handle({SYS_sync, SYS_syncfs}, Sync,
-                Partial("Takes no simulated time, and never fails."));
+                Partial("Takes no simulated time, and its own writes never "
+                        "fail. `syncfs` reports earlier failures."));
   table->Handle({SYS_close, SYS_close_range, SYS_dup2, SYS_dup3}, Close);
   table->Handle({SYS_flock}, Flock);
   table->Handle(
@@ -600,8 +627,8 @@ void AddFileSyscalls(SyscallTable* table) {
                       SYS_fgetxattr, SYS_listxattr, SYS_llistxattr,
                       SYS_flistxattr, SYS_memfd_create, SYS_inotify_init,
                       SYS_inotify_init1, SYS_inotify_rm_watch});
-  table->PassThrough(
-      {SYS_inotify_add_watch},
+  table->Handle(
+      {SYS_inotify_add_watch}, InotifyAddWatch,
       Partial("The supervisor reads files on the node's disk after they "
               "change, which causes extra events such as `IN_ACCESS`."));
   table->Refuse({SYS_openat2, SYS_name_to_handle_at}, kHasOlderAlternativeNote);

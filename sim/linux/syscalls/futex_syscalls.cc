@@ -17,8 +17,7 @@ void SetFutexTimeout(Thread& thread, int operation) {
   const Nanos time = ToNanos(thread.tracee.Read<timespec>(thread.arg(3)));
   if (operation == FUTEX_WAIT) return thread.SetTimeout(time);
   const bool wall = (thread.arg(1) & FUTEX_CLOCK_REALTIME) != 0;
-  thread.SetDeadline(thread.kernel.clocks().ToMonotonic(
-      wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, time));
+  thread.SetDeadlineOnClock(wall ? CLOCK_REALTIME : CLOCK_MONOTONIC, time);
 }
 
 Outcome WaitOnFutex(Thread& thread, int operation, bool shared) {

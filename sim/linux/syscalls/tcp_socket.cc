@@ -106,10 +106,11 @@ void TcpSocket::PropagateToGuestSocket() {
   if (at_end) ::shutdown(supervisor_end_.get(), SHUT_WR);
   const TcpError error = connection.error();
   if (error != TcpError::kNone) {
-    error_ = error == TcpError::kRefused    ? ECONNREFUSED
-             : error == TcpError::kTimedOut ? ETIMEDOUT
-             : connection.receive_closed()  ? EPIPE
-                                            : ECONNRESET;
+    error_ = error == TcpError::kRefused       ? ECONNREFUSED
+             : error == TcpError::kUnreachable ? EHOSTUNREACH
+             : error == TcpError::kTimedOut    ? ETIMEDOUT
+             : connection.receive_closed()     ? EPIPE
+                                               : ECONNRESET;
     kernel_.virtual_files().HangUp(kernel_, *this, /*error=*/true);
   } else if (at_end && connection.send_closed()) {
     kernel_.virtual_files().HangUp(kernel_, *this, /*error=*/false);

@@ -82,8 +82,7 @@ Outcome Nanosleep(Thread& thread) {
     return thread.Refuse("a sleep on a CPU-time clock", EINVAL);
   }
   if (absolute) {
-    thread.SetDeadline(
-        thread.kernel.clocks().ToMonotonic(thread.int_arg(0), ToNanos(wanted)));
+    thread.SetDeadlineOnClock(thread.int_arg(0), ToNanos(wanted));
   } else {
     thread.SetTimeout(ToNanos(wanted));
   }
@@ -260,6 +259,7 @@ class TimerFile final : public VirtualFile {
 
   void Clear(const OpenFile& file) {
     expirations_ = 0;
+    canceled_ = false;
     MakeUnreadable(file);
     MakeUnwritable(file);
   }
@@ -268,7 +268,18 @@ class TimerFile final : public VirtualFile {
     if (thread.call.number == SYS_timerfd_gettime) {
       return thread.tracee.Write(thread.arg(1), timer_->Get()) ? 0 : -EFAULT;
     }
+    if ((thread.int_arg(1) & ~(TFD_TIMER_ABSTIME | TFD_TIMER_CANCEL_ON_SET)) !=
+        0)
+      return -EINVAL;
     Clear(file);
+    timer_->set_on_clock_set(nullptr);
+    if ((thread.arg(1) & TFD_TIMER_CANCEL_ON_SET) != 0) {
+      timer_->set_on_clock_set([this, &kernel = thread.kernel] {
+        if (expirations_++ == 0) MakeReadable();
+        canceled_ = true;
+        kernel.ScheduleTurn();
+      });
+    }
     return SetTimer(thread, *timer_, clock_);
   }
 
@@ -276,6 +287,10 @@ class TimerFile final : public VirtualFile {
                const IoTransfer& into) override {
     if (into.size < sizeof expirations_) return -EINVAL;
     if (expirations_ == 0) return file.Wait(thread, POLLIN);
+    if (canceled_) {
+      Clear(file);
+      return -ECANCELED;
+    }
     into.Scatter(thread, 0,
                  {reinterpret_cast<char*>(&expirations_), sizeof expirations_});
     Clear(file);
@@ -286,6 +301,7 @@ class TimerFile final : public VirtualFile {
   const int clock_;
   const std::unique_ptr<IntervalTimer> timer_;
   std::uint64_t expirations_ = 0;
+  bool canceled_ = false;  // the wall clock was set
 };
 
 Outcome TimerfdCreate(Thread& thread) {
@@ -314,8 +330,7 @@ void AddTimeSyscalls(SyscallTable* table) {
                         "Computing takes no time."));
   table->Handle({SYS_nanosleep}, Nanosleep);
   table->Handle({SYS_clock_nanosleep}, Nanosleep,
-                Partial("CPU-time clocks are refused. A sleep is not affected "
-                        "if a fault sets the wall clock."));
+                Partial("CPU-time clocks are refused."));
   table->Handle({SYS_sched_yield}, SchedYield);
   table->Handle({SYS_alarm}, AlarmSyscall);
   table->Handle({SYS_setitimer, SYS_getitimer}, SetitimerOrGetitimer);

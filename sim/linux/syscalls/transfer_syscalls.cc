@@ -3,6 +3,7 @@
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/sysmacros.h>
+#include <sys/uio.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -104,9 +105,25 @@ Outcome ReadFromDisk(Thread& thread, const OpenFile& file,
   return n;
 }
 
+// The flags of preadv2 and pwritev2; 0 for other calls.
+std::uint64_t FlagsOfTransfer(const Thread& thread) {
+  const long number = thread.call.number;
+  return number == SYS_preadv2 || number == SYS_pwritev2
+             ? std::uint32_t(thread.arg(5))
+             : 0;
+}
+
+// Linux 5.12 has no others.
+bool HasUnknownFlags(const Thread& thread) {
+  return (FlagsOfTransfer(thread) &
+          ~std::uint64_t{RWF_HIPRI | RWF_DSYNC | RWF_SYNC | RWF_NOWAIT |
+                         RWF_APPEND}) != 0;
+}
+
 Outcome Read(Thread& thread) {
   OpenFile file(thread, thread.int_arg(0));
   if (!file.valid()) return Outcome::PassThrough();
+  if (HasUnknownFlags(thread)) return -EOPNOTSUPP;
   const IoTransfer into = IoTransfer::OfSyscall(thread);
   if (file.virtual_file != nullptr) {
     if (into.offset) return -ESPIPE;
@@ -130,21 +147,48 @@ Outcome Read(Thread& thread) {
   return ReadFromDisk(thread, file, *mirrored, into);
 }
 
+// Changes the arguments so that the call writes at most `room` bytes, and
+// returns their number. A vector keeps only whole buffers, so that may be 0.
+std::uint64_t ShortenWrite(Thread& thread, const IoTransfer& from,
+                           std::uint64_t room) {
+  SyscallState& call = thread.call;
+  std::uint64_t count = room;
+  std::uint64_t size = room;
+  if (call.number != SYS_write && call.number != SYS_pwrite64) {
+    for (count = size = 0; size + from.spans[count].size <= room; ++count)
+      size += from.spans[count].size;
+  }
+  if (size == 0) return 0;
+  call.arguments[2] = count;
+  call.has_other_arguments = true;
+  thread.kernel.NoteDiskError(SyscallName(call.number), SiteOfSyscall(thread),
+                              ENOSPC);
+  return size;
+}
+
 Outcome WriteToDisk(Thread& thread, const OpenFile& file,
                     const IoTransfer& from) {
   const bool appends =
-      (::fcntl(file.descriptor_copy.get(), F_GETFL) & O_APPEND) != 0;
+      (::fcntl(file.descriptor_copy.get(), F_GETFL) & O_APPEND) != 0 ||
+      (FlagsOfTransfer(thread) & RWF_APPEND) != 0;
   const std::uint64_t position =
       appends ? std::uint64_t(file.status.st_size) : PositionOf(file, from);
   const DataDirectory* directory = thread.kernel.data_directory();
-  if (directory != nullptr && directory->Find(file.status) != nullptr &&
-      IsMisalignedDirectIo(file, from, position)) {
+  const MirrorFile* const mirrored =
+      directory == nullptr ? nullptr : directory->Find(file.status);
+  if (mirrored != nullptr && IsMisalignedDirectIo(file, from, position))
     return -EINVAL;
-  }
   if (from.size > 0) NoteWrite(thread.kernel, file);
+  // Linux writes what fits on the disk, and fails only the next call.
+  std::uint64_t size = from.size;
+  if (mirrored != nullptr && thread.call.disk_request == nullptr) {
+    const std::uint64_t room = directory->CutToSpace(*mirrored, position, size);
+    if (const auto part = room < size ? ShortenWrite(thread, from, room) : 0)
+      size = part;
+  }
   return RunDiskSyscall(
       thread, [&](DataDirectory& data, const TracedSyscall& call) {
-        return data.CheckBeforeWrite(*call.file, position + from.size);
+        return data.CheckBeforeWrite(*call.file, position + size);
       });
 }
 
@@ -153,6 +197,7 @@ Outcome Write(Thread& thread) {
   if (thread.call.one_time_work_done) return RunDiskSyscall(thread);
   OpenFile file(thread, thread.int_arg(0));
   if (!file.valid()) return Outcome::PassThrough();
+  if (HasUnknownFlags(thread)) return -EOPNOTSUPP;
   const IoTransfer from = IoTransfer::OfSyscall(thread);
   if (file.virtual_file != nullptr) {
     if (from.offset) return -ESPIPE;

@@ -265,8 +265,9 @@ void TracedDirectoryMirror::DropName(MirrorFile& directory,
 // So if there are more than kMaxRemovedFiles removed files, this closes the
 // oldest one, unless it is mapped or has a name again.
 void TracedDirectoryMirror::ForgetRemoved(MirrorFile& file) {
-  removed_files_.push_back(&file);
-  if (removed_files_.size() <= kMaxRemovedFiles) return;
+  file.is_watched ? removed_files_.push_front(&file)
+                  : removed_files_.push_back(&file);
+  if (removed_files_.size() <= kMaxRemovedFiles && !file.is_watched) return;
   MirrorFile& oldest = *removed_files_.front();
   removed_files_.pop_front();
   if (oldest.link_count > 0 || oldest.has_writable_mapping ||
@@ -275,6 +276,10 @@ void TracedDirectoryMirror::ForgetRemoved(MirrorFile& file) {
   by_key_.erase(oldest.key);
   ::close(oldest.descriptor);
   oldest.descriptor = -1;
+}
+
+void TracedDirectoryMirror::NoteWatch(const FileKey& key) {
+  if (MirrorFile* const file = Find(key)) file->is_watched = true;
 }
 
 void TracedDirectoryMirror::NoteNewName(MirrorFile& directory,

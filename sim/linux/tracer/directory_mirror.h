@@ -48,6 +48,7 @@ struct MirrorFile {
   // writable shared mapping (mmap).
   bool has_writable_mapping = false;
   bool has_read_only_mapping = false;  // mprotect may make it writable
+  bool is_watched = false;             // see NoteWatch
   bool changed_since_compare = false;  // since the last comparison
   bool awaits_close = false;  // was truncated to zero since the last close
   // Its last name is `name` in this directory.
@@ -117,6 +118,9 @@ class TracedDirectoryMirror {
   // The program can change the bytes of this file without a call; if not
   // `writable`, only after mprotect.
   void NoteMapping(MirrorFile& file, bool writable);
+  // inotify watches the file, if it is one of ours. IN_DELETE_SELF comes only
+  // when its last descriptor closes, so ours is closed with its last name.
+  void NoteWatch(const FileKey& key);
   // Files for which NoteMapping was called only with !writable.
   std::vector<MirrorFile*> ReadOnlyMappings() const;
   // Records the bytes that changed through mappings. Large files are checked

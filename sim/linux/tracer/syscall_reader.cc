@@ -631,15 +631,16 @@ void SyscallReader::EndWrite(const TracedSyscall& call, std::uint64_t n) {
   if (call.number == SYS_pwritev2 && std::int64_t(a[3]) == -1)
     at_offset = false;
   std::uint64_t low = at_offset ? a[3] : position.offset - n;
+  constexpr std::uint64_t kNoAppend = 0x20;  // RWF_NOAPPEND, since Linux 6.9
+  const std::uint64_t flags = call.number == SYS_pwritev2 ? a[5] : 0;
   const bool appends =
-      (position.flags & O_APPEND) != 0 ||
-      (call.number == SYS_pwritev2 && (a[5] & RWF_APPEND) != 0);
+      ((position.flags & O_APPEND) != 0 && (flags & kNoAppend) == 0) ||
+      (flags & RWF_APPEND) != 0;
   // In append mode, Linux appends even if the call gives an offset.
   if (at_offset && appends) low = call.file->bytes.size();
   mirror_->NoteWrite(*call.file, low, low + n,
                      (position.flags & O_DIRECT) != 0);
-  NoteSyncOfWrite(call.file, {low, low + n}, position.flags,
-                  call.number == SYS_pwritev2 ? a[5] : 0);
+  NoteSyncOfWrite(call.file, {low, low + n}, position.flags, flags);
 }
 
 void SyscallReader::NoteSyncOfWrite(MirrorFile* file, ByteRange written,

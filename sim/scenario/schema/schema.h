@@ -29,6 +29,7 @@ Table WithOnlyKeys(Table table, std::initializer_list<Slice> keys);
 const Table& RunTable();
 const Table& ClusterTable();
 const Table& NetworkTable();
+const Table& NetworkTableWithTcp();
 const Table& DiskTable();
 const Table& ClocksTable();
 const Table& CpuTable();

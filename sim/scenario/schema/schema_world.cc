@@ -138,6 +138,25 @@ const Table& NetworkTable() {
   return kTable;
 }
 
+const Table& NetworkTableWithTcp() {
+  static const Table kTable = [] {
+    Table table = NetworkTable();
+    table.fields.insert(
+        table.fields.end() - 1,
+        {Value<ShareCodec, &NetworkSpec::split>(
+             "split",
+             "percentage of TCP segments that arrive in two pieces, so that "
+             "one read returns a part of a write; the second piece may be "
+             "split again, or joined with later writes"),
+         Value<FlagCodec, &NetworkSpec::unreachable>(
+             "unreachable",
+             "a machine that does not respond gives `EHOSTUNREACH`, after 3 s "
+             "of a `connect`, instead of only a timeout")});
+    return table;
+  }();
+  return kTable;
+}
+
 const Table& DiskTable() {
   using S = DiskSpec;
   static const Table kTable{

@@ -524,8 +524,12 @@ void ProgramsDeployment::StartClient(NodeId client, std::vector<NodeId> servers,
   running_clients_.insert(client);
   if (!clients_are_guests()) {
     runtime.Boot();
-    stacks_[client] =
-        std::make_unique<guest::NetworkStack>(&network(), &runtime);
+    stacks_[client] = std::make_unique<guest::NetworkStack>(
+        &network(), &runtime,
+        guest::TcpBehavior{scenario().network.split,
+                           scenario().network.unreachable});
+    stacks_[client]->StartDnsServer([this] { return guests().DnsRecords(); },
+                                    nullptr);
     runtime.Spawn("client", [=, this] {
       body(NewBuiltInStore(scenario(), servers, stacks_[client].get()).get());
     });

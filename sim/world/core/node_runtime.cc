@@ -81,10 +81,13 @@ void NodeRuntime::Pause() { gate_.Pause(TrueNow()); }
 
 void NodeRuntime::Resume() { gate_.Resume(&world_->queue_, TrueNow()); }
 
-void NodeRuntime::SetWallOffset(Nanos offset) { clock_.SetWallOffset(offset); }
+void NodeRuntime::SetWallOffset(Nanos offset) {
+  clock_.SetWallOffset(offset);
+  if (on_wall_clock_set_) on_wall_clock_set_();
+}
 
 void NodeRuntime::StepWall(Nanos by) {
-  clock_.SetWallOffset(clock_.wall_offset() + by);
+  SetWallOffset(clock_.wall_offset() + by);
 }
 
 void NodeRuntime::SetDrift(std::int64_t ppb) {

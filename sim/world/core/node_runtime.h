@@ -13,7 +13,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "engine/base/random.h"
@@ -71,6 +73,10 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   // the changed clock.
   void SetWallOffset(Nanos offset);
   void StepWall(Nanos by);
+  // Both call `callback` after they have set the wall clock. May be empty.
+  void OnWallClockSet(std::function<void()> callback) {
+    on_wall_clock_set_ = std::move(callback);
+  }
   void SetDrift(std::int64_t ppb);  // affects the monotonic and the wall clock
   void Freeze();                    // both clocks stand still ...
   void Unfreeze();                  // ... and jump to where they would be
@@ -162,6 +168,7 @@ class NodeRuntime : public env::Clock, public env::Fibers, public env::Cpu {
   std::uint32_t refused_waits_ = 0;
   Nanos world_destroyed_at_ = 0;
   std::vector<std::string> defects_;
+  std::function<void()> on_wall_clock_set_;
 };
 
 }  // namespace wringer::sim

@@ -159,12 +159,14 @@ DiskProfile Ext4Ordered() {
   p.delayed_size = true;
   p.size_before_tail = true;
   p.flushes_replacement = true;
+  p.directory_sync_commits = true;
   return p;
 }
 
 DiskProfile Ext4Writeback() {
   DiskProfile p = JournaledProfile("ext4-writeback");
   p.flushes_replacement = true;
+  p.directory_sync_commits = true;
   p.stale_tail = true;
   return p;
 }

@@ -38,6 +38,9 @@ struct DiskProfile {
   // all of them durable (a commit) at intervals of `flusher_interval`, and at
   // any sync that needs metadata.
   bool journal = false;
+  // A sync commits the journal only if its own file or directory has changed.
+  // With this, a sync of any directory does (ext4).
+  bool directory_sync_commits = false;
   // A sync writes the file or directory and its own names to a separate log
   // (btrfs' log tree). All other names wait for the next commit.
   bool syncs_own_names = false;

@@ -392,6 +392,8 @@ class SimDisk {
   void DecideRequestOutcome(const Inode& file, DiskOp op, bool has_data,
                             InFlightRequest* request);
   bool JournalPending() const;
+  // True if a name of the inode, or in it, or its attributes are not durable.
+  bool HasPendingName(InodeId id) const;
   void WriteBackExpiredFiles();
 
   // ---- completion.cc, sync_failure.cc: effects of completed requests ----

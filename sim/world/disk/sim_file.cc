@@ -284,6 +284,15 @@ absl::Status SimFile::Truncate(std::uint64_t size) {
   return absl::OkStatus();
 }
 
+std::uint64_t SimFile::CutToSpace(std::uint64_t offset,
+                                  std::uint64_t size) const {
+  const std::uint64_t end =
+      (inode_->charged_pages + disk().FreePages()) * kPageBytes;
+  const std::uint64_t room = std::min(size, end - std::min(end, offset));
+  disk().stats_.no_space_errors += room > 0 && room < size;
+  return room;
+}
+
 absl::Status SimFile::Allocate(std::uint64_t size) {
   WR_RETURN_IF_ERROR(BeginChange("allocate"));
   view_->ChargeCpu(0);

@@ -153,6 +153,9 @@ class SimFile final : public env::File {
   // btrfs a new size only together with all its data.
   bool SyncExceedsRange(UnitSeq upto, std::uint64_t low,
                         std::uint64_t high) const;
+  // How many of `size` bytes at `offset` Allocate would accept. If that is only
+  // a part, it counts as a lack of space in the statistics.
+  std::uint64_t CutToSpace(std::uint64_t offset, std::uint64_t size) const;
   // As SimFileSystem::SetAttributes.
   void SetAttributes(std::string attributes);
   // The program closed the file, although this object stays open.

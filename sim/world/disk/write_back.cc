@@ -113,6 +113,13 @@ bool SimDisk::JournalPending() const {
   return false;
 }
 
+bool SimDisk::HasPendingName(InodeId id) const {
+  return std::ranges::any_of(tree_.pending_units(), [id](const NameUnit& unit) {
+    return unit.inode == id || unit.exchanged == id || unit.directory == id ||
+           unit.from_directory == id;
+  });
+}
+
 bool SimDisk::WriteBackInFlight(InodeId file) const {
   return std::any_of(in_flight_.begin(), in_flight_.end(),
                      [file](const InFlightRequest& r) {
@@ -144,8 +151,11 @@ Nanos SimDisk::StartSync(Inode& file, std::uint64_t low, std::uint64_t high,
   request.low = low;
   request.high = high;
   request.flushes_device = true;
-  const bool writes_names = options_.profile.journal &&
-                            (file.size_units > 0 || (full && JournalPending()));
+  // A write changes the modification time, which is in the journal too.
+  const bool has_changed = !file.units.empty() || HasPendingName(file.id);
+  const bool writes_names =
+      options_.profile.journal &&
+      (file.size_units > 0 || (full && has_changed && JournalPending()));
   request.commits_journal = writes_names && !options_.profile.syncs_own_names;
   ++stats_.syncs;
 
@@ -172,7 +182,8 @@ Nanos SimDisk::StartDirectorySync(Inode& directory, UnitSeq upto) {
   request.upto = std::min(upto, last_change());
   request.flushes_device = true;
   request.commits_journal =
-      options_.profile.journal && !options_.profile.syncs_own_names;
+      options_.profile.journal && !options_.profile.syncs_own_names &&
+      (options_.profile.directory_sync_commits || HasPendingName(directory.id));
   request.directory = directory.id;
   Nanos at = request.issued_at;
   if (!tree_.pending_units().empty()) {

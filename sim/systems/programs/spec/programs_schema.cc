@@ -357,6 +357,7 @@ const Table& ProgramsTable() {
     };
     fields.erase(place("cluster"));
     place("run")->table = GuestRunTable;
+    place("network")->table = NetworkTableWithTcp;
     place("workload")->table = StoreWorkloadTable;
     fields.insert(
         place("run"),

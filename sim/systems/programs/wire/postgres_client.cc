@@ -10,12 +10,16 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
+#include "sim/systems/programs/wire/scram.h"
 
 namespace wringer::sim::guest {
 namespace {
 
 constexpr std::uint32_t kProtocolVersion = 3 << 16;
 constexpr std::uint32_t kClearTextPassword = 3;
+constexpr std::uint32_t kSaslBegin = 10;
+constexpr std::uint32_t kSaslContinue = 11;
+constexpr std::uint32_t kSaslFinal = 12;
 constexpr Slice kNulByte("\0", 1);
 
 // After an error whose SQLSTATE begins so, the transaction has not committed:
@@ -57,8 +61,12 @@ std::string ErrorOfFields(Slice fields) {
 }  // namespace
 
 absl::Status PostgresClient::Send(Slice type, Slice body, Nanos deadline) {
-  return stream_.Write(
-      absl::StrCat(type, BigEndian(body.size() + 5), body, kNulByte), deadline);
+  return SendBytes(type, absl::StrCat(body, kNulByte), deadline);
+}
+
+absl::Status PostgresClient::SendBytes(Slice type, Slice body, Nanos deadline) {
+  return stream_.Write(absl::StrCat(type, BigEndian(body.size() + 4), body),
+                       deadline);
 }
 
 absl::StatusOr<PostgresClient::Message> PostgresClient::Receive(
@@ -74,12 +82,25 @@ absl::StatusOr<PostgresClient::Message> PostgresClient::Receive(
 
 absl::Status PostgresClient::Authenticate(Slice request, Nanos deadline) {
   const std::uint32_t method = TakeBigEndian(&request, 4);
-  if (method == 0) return absl::OkStatus();
+  if (method == 0 || method == kSaslFinal) return absl::OkStatus();
+  if (method == kSaslBegin) {
+    const std::string first = ScramFirstMessage();
+    return SendBytes(
+        "p",
+        absl::StrCat("SCRAM-SHA-256", kNulByte, BigEndian(first.size()), first),
+        deadline);
+  }
+  if (method == kSaslContinue) {
+    WR_ASSIGN_OR_RETURN(const std::string proof,
+                        ScramFinalMessage(request, options_.password));
+    return SendBytes("p", proof, deadline);
+  }
   if (method == kClearTextPassword) {
     return Send("p", options_.password, deadline);
   }
   return absl::PermissionDeniedError(
-      "use the method \"trust\" or \"password\" in pg_hba.conf");
+      "use the method \"scram-sha-256\", \"password\" or \"trust\" in "
+      "pg_hba.conf");
 }
 
 absl::Status PostgresClient::Read(Response* response, Nanos deadline) {
@@ -88,9 +109,11 @@ absl::Status PostgresClient::Read(Response* response, Nanos deadline) {
     if (message.type == 'R') {
       WR_RETURN_IF_ERROR(Authenticate(message.body, deadline));
     } else if (message.type == 'S') {
-      response->standby |=
-          message.body ==
-          absl::StrCat("in_hot_standby", kNulByte, "on", kNulByte);
+      // These are the tests of libpq for target_session_attrs=read-write.
+      for (const Slice name :
+           {"in_hot_standby", "default_transaction_read_only"})
+        response->standby |=
+            message.body == absl::StrCat(name, kNulByte, "on", kNulByte);
     } else if (message.type == 'D') {
       response->rows.push_back(FirstColumn(message.body));
     } else if (message.type == 'E') {
@@ -113,8 +136,9 @@ absl::Status PostgresClient::Connect(Nanos deadline) {
   Response response;
   const absl::Status read = Read(&response, deadline);
   if (!response.error.empty()) return absl::UnavailableError(response.error);
-  return response.standby ? absl::UnavailableError("the server is a standby")
-                          : read;
+  return response.standby
+             ? absl::UnavailableError("the server is a standby, or read-only")
+             : read;
 }
 
 absl::StatusOr<PostgresClient::Rows> PostgresClient::Exchange(Slice sql,
@@ -124,7 +148,8 @@ absl::StatusOr<PostgresClient::Rows> PostgresClient::Exchange(Slice sql,
   if (status.ok()) status = Read(&response, deadline);
   if (status.ok() && response.error.empty()) return std::move(response.rows);
   Response rollback;
-  if (!status.ok() ||
+  const bool is_conflict = absl::StartsWith(response.error, "40");
+  if (!status.ok() || !is_conflict ||
       (response.in_transaction && !(Send("Q", "ROLLBACK", deadline).ok() &&
                                     Read(&rollback, deadline).ok()))) {
     stream_.Close();

@@ -21,7 +21,7 @@ struct PostgresClientOptions {
   std::vector<Endpoint> servers{};
   std::string user{};
   std::string database{};
-  std::string password{};   // for the method "password" of pg_hba.conf
+  std::string password{};
   Nanos timeout = kSecond;  // of one call
 };
 
@@ -36,7 +36,8 @@ class PostgresClient {
         stream_(stack) {}
 
   // Connects if necessary. The message of an error of the server begins with
-  // its SQLSTATE. After any error, no transaction is open.
+  // its SQLSTATE. After any error, no transaction is open. Unless it was a
+  // conflict, the next call goes to the next server.
   absl::StatusOr<Rows> Query(Slice sql);
   // Like Query, but fails if the connection of the last call has closed, and
   // with it the transaction.
@@ -59,6 +60,8 @@ class PostgresClient {
   absl::Status Connect(Nanos deadline);
   absl::StatusOr<Rows> Exchange(Slice sql, Nanos deadline);
   absl::Status Send(Slice type, Slice body, Nanos deadline);
+  absl::Status SendBytes(Slice type, Slice body,
+                         Nanos deadline);  // adds no NUL
   absl::StatusOr<Message> Receive(Nanos deadline);
   absl::Status Authenticate(Slice request, Nanos deadline);
   absl::Status Read(Response* response, Nanos deadline);

@@ -5,7 +5,6 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
 #include "engine/base/status_macros.h"
 
 namespace wringer::sim::guest {
@@ -21,12 +20,6 @@ constexpr Slice kRefusalCodes[] = {
 
 absl::Status NotRespError() {
   return absl::DataLossError("the reply is not in the Redis protocol");
-}
-
-// Servers name each other by address, or by host name: "n2:6379".
-std::optional<Endpoint> ParseServer(Slice text) {
-  if (!absl::ConsumePrefix(&text, "n")) return ParseEndpoint(text);
-  return ParseEndpoint(absl::StrCat("10.0.0.", text));
 }
 
 bool IsRefusal(Slice code) {
@@ -98,7 +91,7 @@ absl::Status RedisClient::Connect(Nanos deadline) {
   const std::optional<Endpoint> primary =
       named.items.size() != 2
           ? std::nullopt
-          : ParseServer(named.items[0].text + ":" + named.items[1].text);
+          : stack_.Resolve(named.items[0].text + ":" + named.items[1].text);
   if (!primary) return absl::NotFoundError("the Sentinel names no primary");
   WR_RETURN_IF_ERROR(LogIn(*primary, deadline));
   WR_ASSIGN_OR_RETURN(const RedisReply role, Exchange({"ROLE"}, deadline));
@@ -111,7 +104,7 @@ absl::Status RedisClient::Connect(Nanos deadline) {
 // `error` is "MOVED 3999 10.0.0.2:6379", or the same with ASK.
 absl::Status RedisClient::Redirect(Slice error, Nanos deadline) {
   const std::optional<Endpoint> to =
-      ParseServer(error.substr(error.rfind(' ') + 1));
+      stack_.Resolve(error.substr(error.rfind(' ') + 1));
   if (!to) return absl::NotFoundError(error);
   WR_RETURN_IF_ERROR(LogIn(*to, deadline));
   if (error.front() == 'M') return absl::OkStatus();
@@ -137,6 +130,7 @@ absl::StatusOr<RedisReply> RedisClient::Call(
     } else if (IsRefusal(code)) {
       ready = NoEffect(error);
     } else {
+      stream_.Close();
       return UnknownEffect(error);
     }
   }

@@ -34,12 +34,13 @@ struct RedisClientOptions {
 class RedisClient {
  public:
   RedisClient(NetworkStack* stack, RedisClientOptions options)
-      : runtime_(*stack->runtime()),
+      : stack_(*stack),
+        runtime_(*stack->runtime()),
         options_(std::move(options)),
         stream_(stack) {}
 
-  // Sends one command, and never repeats it. It keeps its connection until that
-  // fails, or the server says that it is a replica. An error reply is an error
+  // Sends one command, and never repeats it. After any error, the next
+  // call goes to the next server. An error reply is an error
   // as in outcome.h. May yield.
   absl::StatusOr<RedisReply> Call(const std::vector<std::string>& command);
   // Like Call, but only on the connection of the last command, as WAIT and the
@@ -56,6 +57,7 @@ class RedisClient {
                                       Nanos deadline);
   absl::StatusOr<RedisReply> ReadReply(int depth, Nanos deadline);
 
+  NetworkStack& stack_;
   NodeRuntime& runtime_;
   const RedisClientOptions options_;
   TcpStream stream_;
