@@ -136,6 +136,7 @@ void Driver::CleanUp(Nanos now) {
   if (parts_->applier == nullptr) return;
   lock_waiters_.DropExpired();
   responder_.FailWaitersAfter(parts_->replicator->status().last_log.index);
+  parts_->snapshot_sender->DropFinished(*parts_->replicator);
   parts_->snapshot_receiver->DropAbandoned();
   for (const replication::Ticket ticket :
        parts_->reader->DropOverdue(parts_->log->last().index)) {

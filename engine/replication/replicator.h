@@ -537,6 +537,9 @@ class Replicator {
   virtual const Status& status() const = 0;
   virtual const Capabilities& capabilities() const = 0;
   virtual ElectionView election() const { return {}; }
+  // False once no further part of a snapshot will be read for `peer`, so that
+  // the replica can release its read view.
+  virtual bool SendsSnapshotTo(NodeId /*peer*/) const { return true; }
   // Appends the modes in which this replica is now.
   virtual void ListDegradedModes(DegradedModes*) const {}
   // For models without a log: whether this stored hard state, which may be

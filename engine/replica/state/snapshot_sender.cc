@@ -43,7 +43,14 @@ void SnapshotSender::OnTimer(std::uint64_t cookie) {
     });
   }
   if (streams_.empty()) return;
-  timer_ = env_->fibers->ArmTimer(kIdleViewLifetime, this, cookie);
+  timer_ = env_->fibers->ArmTimer(kIdleViewLifetime / 16, this, cookie);
+}
+
+void SnapshotSender::DropFinished(const replication::Replicator& model) {
+  if (serving_) return;
+  std::erase_if(streams_, [&model](const auto& item) {
+    return !model.SendsSnapshotTo(item.first);
+  });
 }
 
 void SnapshotSender::Run() {

@@ -3,7 +3,7 @@
 // All parts of a snapshot come from one read view, which is created for the
 // first part. So the parts are consistent however long the transfer takes, and
 // a part may be read again. The view takes space in the engine, so it is
-// released if no part was requested for a while.
+// released when the transfer ends, or if no part was requested for a while.
 #ifndef WR_ENGINE_REPLICA_STATE_SNAPSHOT_SENDER_H_
 #define WR_ENGINE_REPLICA_STATE_SNAPSHOT_SENDER_H_
 
@@ -27,6 +27,8 @@ class SnapshotSender : private env::TimerTarget {
   // snapshot that is no longer held gets a part with `gone`, and the model
   // starts again.
   void Submit(replication::SnapshotRead request);
+  // Releases the views that `model` no longer needs. Does not yield.
+  void DropFinished(const replication::Replicator& model);
   void Stop() { stopped_ = true; }
 
   std::size_t open_streams() const { return streams_.size(); }

@@ -85,6 +85,10 @@ class PrimaryBackup : public Replicator {
   const Status& status() const override { return status_; }
   const Capabilities& capabilities() const override { return capabilities_; }
   std::optional<replication::Send> UrgentHeartbeat(NodeId to) const override;
+  bool SendsSnapshotTo(NodeId peer) const override {
+    const auto progress = progress_.find(peer);
+    return progress != progress_.end() && progress->second.snapshotting;
+  }
   void ListDegradedModes(DegradedModes* modes) const override;
 
   // For tests and the promise oracle.

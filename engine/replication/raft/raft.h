@@ -90,6 +90,10 @@ class Raft : public Replicator {
   const Capabilities& capabilities() const override { return capabilities_; }
   ElectionView election() const override;
   std::optional<replication::Send> UrgentHeartbeat(NodeId to) const override;
+  bool SendsSnapshotTo(NodeId peer) const override {
+    const auto progress = progress_.find(peer);
+    return progress != progress_.end() && progress->second.snapshotting;
+  }
   void ListDegradedModes(DegradedModes* modes) const override;
 
   // For tests and oracles.

@@ -119,9 +119,10 @@ ReportStep StepOfViolation(const JudgedRun& run, const RunReport& report) {
   ReportStep step = StepOnNode(report, time.to_ns, violation.node,
                                Capitalize(text) + ".", "");
   // In the terminal, the summary of this very run stands above the story.
-  const bool told = Info(violation.rule).kind == RuleKind::kLiveness &&
-                    violation.Get<Halt>() == nullptr &&
-                    !report.failure->shrunk_from;
+  const bool told =
+      Info(violation.rule).kind == RuleKind::kLiveness &&
+      violation.Get<Halt>() == nullptr && violation.Get<Leak>() == nullptr &&
+      violation.Get<LastingMode>() == nullptr && !report.failure->shrunk_from;
   step.action = told ? violation.id + " is reported" : std::move(text);
   step.weight = ReportStep::kWrong;
   return step;
