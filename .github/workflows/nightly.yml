@@ -32,14 +32,14 @@ jobs:
         run: |
           apt-get -q update
           apt-get -q -y install --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install micromamba, which installs the compiler and CMake
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
 
@@ -48,14 +48,14 @@ jobs:
 
       - name: Keep the coverage report
         if: always() && matrix.check == 'coverage'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: coverage
           path: build/coverage/report/
 
       - name: Keep the findings
         if: failure() && matrix.check == 'swarm'
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: swarm-findings
           path: |

@@ -30,22 +30,22 @@ jobs:
         run: |
           apt-get -q update
           apt-get -q -y install --no-install-recommends ca-certificates git
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install micromamba, which installs the compiler and CMake
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
 
       - name: Build
         run: scripts/playground
 
-      - uses: actions/upload-pages-artifact@v3
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: build/playground
       - id: publish
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

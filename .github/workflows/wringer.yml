@@ -48,18 +48,18 @@ jobs:
         run: |
           apt-get -q update
           apt-get -q -y install --no-install-recommends ca-certificates git zstd
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install micromamba, which installs the compiler and CMake
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
 
       - name: Compiler cache
-        uses: actions/cache@v4
+        uses: actions/cache@v6
         with:
           path: .ccache
           key: ccache-${{ runner.os }}-${{ github.sha }}
@@ -93,7 +93,7 @@ jobs:
 
       - name: Keep what was found
         if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: wringer-findings
           path: |
@@ -105,7 +105,7 @@ jobs:
           if-no-files-found: ignore
       - name: Keep the verdict per scenario
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: wringer-junit
           path: junit.xml

@@ -1,7 +1,10 @@
 #include "engine/posix/subprocess.h"
 
 #include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
 #include <sys/mman.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -75,6 +78,50 @@ ProcessResult RunProgram(const Subprocess& program) {
   ended.exit_code =
       WIFEXITED(status) ? WEXITSTATUS(status) : 128 + WTERMSIG(status);
   return ended;
+}
+
+LineProgram::LineProgram(const Subprocess& program) {
+  int ends[2] = {-1, -1};
+  if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) return;
+  std::fflush(nullptr);
+  pid_ = ::fork();
+  if (pid_ == 0) {
+    ::setpgid(0, 0);
+    ::dup2(ends[1], STDIN_FILENO);
+    ExecProgram(program, ends[1]);
+  }
+  if (pid_ > 0) ::setpgid(pid_, pid_);
+  ::close(ends[1]);
+  socket_ = ends[0];
+}
+
+LineProgram::~LineProgram() {
+  ::close(socket_);
+  if (pid_ <= 0) return;
+  ::kill(-pid_, SIGKILL);
+  ::waitpid(pid_, nullptr, 0);
+}
+
+std::optional<std::string> LineProgram::Ask(std::string line, int timeout_ms) {
+  line.push_back('\n');
+  for (Slice left = line; !left.empty();) {
+    const ssize_t n = ::send(socket_, left.data(), left.size(), MSG_NOSIGNAL);
+    if (n <= 0) return std::nullopt;
+    left.remove_prefix(std::size_t(n));
+  }
+  std::size_t end = unread_.find('\n');
+  while (end == std::string::npos) {
+    pollfd wanted{socket_, POLLIN, 0};
+    char buffer[16 << 10];
+    if (::poll(&wanted, 1, timeout_ms) <= 0) return std::nullopt;
+    const ssize_t n = ::read(socket_, buffer, sizeof(buffer));
+    if (n <= 0) return std::nullopt;
+    unread_.append(buffer, std::size_t(n));
+    end = unread_.find('\n', unread_.size() - std::size_t(n));
+  }
+  line = unread_.substr(0, end);
+  unread_.erase(0, end + 1);
+  return line;
 }
 
 void ExecProgram(const Subprocess& program, int out) {

@@ -2,6 +2,7 @@
 #ifndef WR_ENGINE_POSIX_SUBPROCESS_H_
 #define WR_ENGINE_POSIX_SUBPROCESS_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +27,25 @@ struct ProcessResult {
 };
 
 ProcessResult RunProgram(const Subprocess& program);
+
+// A program that answers each line on its stdin with one on its stdout.
+class LineProgram {
+ public:
+  explicit LineProgram(const Subprocess& program);
+  // Kills the program and its descendants.
+  ~LineProgram();
+  LineProgram(const LineProgram&) = delete;
+  LineProgram& operator=(const LineProgram&) = delete;
+
+  // Blocks. Returns nothing if the program has ended, or is silent for
+  // `timeout_ms`. Neither line has its newline.
+  std::optional<std::string> Ask(std::string line, int timeout_ms);
+
+ private:
+  int pid_ = -1;
+  int socket_ = -1;
+  std::string unread_;
+};
 
 // Replaces this process by the program (exec), with `out` as stdout unless it
 // is negative. Call it in the child after fork().

@@ -61,9 +61,7 @@ std::string TestedSection(const Comparison& c) {
   return absl::StrCat(
       Section("What was tested", notes),
       "<div class=\"repro\"><span>Reproduce</span><code id=\"command\">",
-      HtmlEscaped(c.command),
-      "</code><button type=\"button\" id=\"copy\" "
-      "hidden>Copy</button></div>\n");
+      HtmlEscaped(c.command), "</code></div>\n");
 }
 
 }  // namespace

@@ -9,6 +9,7 @@ wringer_library(
     lock_check.cc
     log_check.cc
     proof.cc
+    queue_order.cc
     refusal_check.cc
     value_checks.cc
   HEADERS
@@ -16,5 +17,6 @@ wringer_library(
   DEPS
     reports_check
     reports_history
+    reports_models
     reports_report
     reports_transactions)

@@ -11,6 +11,7 @@
 #include "reports/exchanges/proof.h"
 #include "reports/exchanges/workload_checks.h"
 #include "reports/history/describe.h"
+#include "reports/models/user_model.h"
 #include "reports/report/format_numbers.h"
 
 namespace wringer::reports {
@@ -177,7 +178,11 @@ void AddDataTypeChecks(const CallsOfType& calls,
     case DataType::kLog:
       return checks->push_back(CheckLog(calls));
     case DataType::kQueue:
-      return checks->push_back(CheckQueue(calls));
+      checks->push_back(CheckQueue(calls));
+      if (required.queue_order) checks->push_back(CheckQueueOrder(calls));
+      return;
+    case DataType::kApplication:
+      return;
     case DataType::kLock:
       return checks->push_back(CheckLocks(calls));
     case DataType::kRegister:
@@ -196,6 +201,24 @@ void AddDataTypeChecks(const CallsOfType& calls,
   }
   for (const TxnLevel level : *levels)
     checks->push_back(CheckTxns(calls, level));
+}
+
+CheckResult CheckWithModel(const History& history,
+                           const ModelVerdict& verdict) {
+  CheckResult result = ModelCheck(verdict);
+  if (verdict.result != ModelVerdict::Result::kIllegal) return result;
+  const Exchange& failed = history.exchanges()[verdict.failed_call];
+  FindingBuilder finding(
+      &history,
+      {.title = ModelFindingTitle(TextMember(RequestOf(failed), "type"))});
+  for (const std::size_t call : verdict.shown_calls)
+    finding.DescribeCall(history.exchanges()[call]);
+  finding.AddSentence("The response to c", failed.client, " at ",
+                      TimestampText(failed.return_ns), " is wrong.");
+  for (const std::string& sentence : ModelSentences(verdict))
+    finding.AddSentence(sentence);
+  finding.FinishWithRule(kModelRule, &result);
+  return result;
 }
 
 struct LoadMeasures {
@@ -318,7 +341,8 @@ std::optional<std::vector<TxnLevel>> ParseIsolation(Slice names) {
   return levels;
 }
 
-std::vector<CheckResult> CheckExchanges(const History& history) {
+std::vector<CheckResult> CheckExchanges(
+    const History& history, const std::optional<ModelVerdict>& model) {
   std::vector<CheckResult> checks;
   if (history.message_log().error) checks.push_back(CheckProtocol(history));
   CheckResult agreement = CheckAgreement(history);
@@ -326,6 +350,21 @@ std::vector<CheckResult> CheckExchanges(const History& history) {
   for (int type = 0; type <= int(DataType::kListTxns); ++type) {
     const CallsOfType calls(&history, DataType(type));
     if (!calls.empty()) AddDataTypeChecks(calls, &checks);
+  }
+  if (history.requirements().queue_order &&
+      CallsOfType(&history, DataType::kQueue).empty()) {
+    checks.push_back({.name = "queue order",
+                      .id = "workload",
+                      .status = CheckStatus::kInconclusive,
+                      .notes = {"no queue operation was recorded"}});
+  }
+  if (model) {
+    checks.push_back(CheckWithModel(history, *model));
+  } else if (!CallsOfType(&history, DataType::kApplication).empty()) {
+    checks.push_back({.name = "results of the operations",
+                      .id = "workload",
+                      .status = CheckStatus::kNotApplicable,
+                      .summary = "there is no model to check them with"});
   }
   if (!HasLoadStatistics(history)) return checks;
   const LoadMeasures measures = MeasureLoad(history);

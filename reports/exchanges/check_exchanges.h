@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
+#include "reports/models/model_verdict.h"
 #include "reports/transactions/levels.h"
 
 namespace wringer::reports {
@@ -20,8 +21,9 @@ std::optional<std::vector<TxnLevel>> ParseIsolation(Slice names);
 // logs, of each data type in the history, and of History::requirements. Empty
 // if the history has no exchanges and no messages. Findings have `messages`
 // instead of `ops`. REQUIRES: the history is sealed, and each exchange passes
-// ExchangeFormatError.
-std::vector<CheckResult> CheckExchanges(const History& history);
+// ExchangeFormatError. Only `model` can judge DataType::kApplication.
+std::vector<CheckResult> CheckExchanges(
+    const History& history, const std::optional<ModelVerdict>& model = {});
 
 // Messages per operation and latencies, as names and texts. Empty unless the
 // history has messages and a load.

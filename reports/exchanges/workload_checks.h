@@ -56,8 +56,15 @@ CheckResult CheckFreshReads(const CallsOfType& calls);
 // Only enqueued elements are dequeued. If a final dequeue finds the queue
 // empty, every acknowledged element has come out, except one for each dequeue
 // with an unknown outcome. With Requirements::fresh_reads, no element comes out
-// twice. The order is not checked.
+// twice.
 CheckResult CheckQueue(const CallsOfType& calls);
+
+// ---- queue_order.cc ----
+// If an element was acknowledged before another was sent, the other does not
+// come out entirely before it. With Requirements::fresh_reads, a dequeue does
+// not find the queue empty either. Without it, each dequeue with an unknown
+// outcome may have been the first delivery of one element.
+CheckResult CheckQueueOrder(const CallsOfType& calls);
 
 // ---- log_check.cc ----
 // Each offset has one message, and each message one offset. A poll returns

@@ -169,6 +169,13 @@ std::string ResponseFormatError(DataType data_type, const Json& request,
 
 std::string ExchangeFormatError(const Exchange& exchange) {
   const Json request = RequestOf(exchange);
+  if (exchange.type == DataType::kApplication) {
+    if (TextMember(request, "type").empty())
+      return "the request requires the name of its operation as \"type\"";
+    return exchange.kind == ExchangeKind::kWrite || exchange.ReadsOnly()
+               ? ""
+               : "an application's operation is a write or a read";
+  }
   bool known = false;
   for (const RequestForm& form : kRequestForms) {
     if (form.data_type != exchange.type || form.kind != exchange.kind) continue;

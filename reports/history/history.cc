@@ -24,9 +24,10 @@ constexpr std::array<const char*, 8> kReadLevels = {
 constexpr std::array<const char*, 9> kNodeEvents = {
     "up",       "down",      "paused",  "resumed", "leader",
     "follower", "candidate", "learner", "peer"};
-constexpr std::array<const char*, 11> kDataTypes = {
-    "echo",  "unique-ids", "broadcast", "set",         "counter",    "log",
-    "queue", "lock",       "register",  "rw-register", "list-append"};
+constexpr std::array<const char*, 12> kDataTypes = {
+    "echo",     "unique-ids",  "broadcast",   "set",
+    "counter",  "log",         "queue",       "lock",
+    "register", "rw-register", "list-append", "application"};
 constexpr std::array<const char*, 8> kExchangeKinds = {
     "write",          "read",         "cas",     "txn",
     "commit-offsets", "list-offsets", "dequeue", "release"};

@@ -294,6 +294,7 @@ enum class DataType : std::uint8_t {
   kRegister,
   kRegisterTxns,
   kListTxns,
+  kApplication,  // any operation; only the user's model knows its meaning
 };
 
 enum class ExchangeKind : std::uint8_t {
@@ -352,6 +353,7 @@ struct Requirements {
   // Each read of a set, counter or log must include every write that was
   // acknowledged before it. Otherwise replicas only have to converge.
   bool fresh_reads = false;
+  bool queue_order = false;  // a queue is first in, first out
   std::optional<std::int64_t> min_availability_ppm{};  // during Phase::kLoad
   std::optional<std::int64_t> max_messages_per_op{};
   // Limits on how long a new element of a set takes to reach every node.

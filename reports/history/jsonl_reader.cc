@@ -161,10 +161,11 @@ class Reader {
       const Slice format = fields.Text("format", true);
       constexpr Slice kFormats[] = {"wringer-history-1", "wringer-history-2",
                                     "wringer-history-3", "wringer-history-4",
-                                    "wringer-history-5", "wringer-history-6"};
-      while (version_ < 6 && format != kFormats[version_]) ++version_;
-      if (version_++ == 6) {
-        fields.FailWrongType("format", "\"wringer-history-1\" to \"...-6\"");
+                                    "wringer-history-5", "wringer-history-6",
+                                    "wringer-history-7"};
+      while (version_ < 7 && format != kFormats[version_]) ++version_;
+      if (version_++ == 7) {
+        fields.FailWrongType("format", "\"wringer-history-1\" to \"...-7\"");
       }
       if (json->Find("lines") != nullptr) {
         lines_announced_ = fields.Uint("lines", kAny64);
@@ -401,6 +402,7 @@ class Reader {
     history_.requirements() = {
         .isolation = fields->Printable("isolation", false),
         .fresh_reads = fields->Bool("fresh_reads", false, false),
+        .queue_order = fields->Bool("queue_order", false, false),
         .min_availability_ppm = limit("min_availability_ppm", 1'000'000),
         .max_messages_per_op = limit("max_messages_per_op", kMaxUint32),
         .max_median_latency_ns = limit("max_median_latency", kNeverNs),

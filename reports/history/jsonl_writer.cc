@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "reports/history/json_writer.h"
@@ -36,8 +38,13 @@ class LineWriter {
     const bool has_values = !history_.exchanges().empty() ||
                             !history_.message_log().messages.empty() ||
                             history_.requirements() != Requirements();
+    const bool has_application_rules =
+        history_.requirements().queue_order ||
+        std::ranges::count(history_.exchanges(), DataType::kApplication,
+                           &Exchange::type) > 0;
     const char* const format =
-        has_values                               ? "wringer-history-6"
+        has_application_rules                    ? "wringer-history-7"
+        : has_values                             ? "wringer-history-6"
         : !history_.group_roles().empty()        ? "wringer-history-5"
         : !history_.transactions().empty()       ? "wringer-history-4"
         : !history_.scans().empty()              ? "wringer-history-3"
@@ -206,6 +213,7 @@ class LineWriter {
     if (!required.isolation.empty())
       json_.Field("isolation", required.isolation);
     if (required.fresh_reads) json_.Field("fresh_reads", true);
+    if (required.queue_order) json_.Field("queue_order", true);
     OptionalField("min_availability_ppm", required.min_availability_ppm);
     OptionalField("max_messages_per_op", required.max_messages_per_op);
     OptionalField("max_median_latency", required.max_median_latency_ns);

@@ -156,6 +156,8 @@ std::string Header(const RunReport& r) {
                   Element("h1", "", PageHeading(r)), "\n", InTag("p", r.what),
                   LabeledParagraph("Observed", r.why),
                   LabeledParagraph("Needs", NeededFaultsSentence(r)));
+  if (r.verdict != ReportVerdict::kFail)
+    out += LabeledParagraph("Not checked", absl::StrJoin(NotChecked(r), ", "));
   if (r.failure && r.failure->shrunk_from) {
     out += LabeledParagraph(r.failure->name,
                             ShrunkText(*r.failure->shrunk_from) + ".");
@@ -163,9 +165,7 @@ std::string Header(const RunReport& r) {
   absl::StrAppend(&out,
                   "</div>\n<div class=\"repro\"><span>Reproduce</span>"
                   "<code id=\"command\">",
-                  HtmlEscaped(r.stable_replay_command()),
-                  "</code><button type=\"button\" id=\"copy\" hidden>Copy"
-                  "</button></div>\n",
+                  HtmlEscaped(r.stable_replay_command()), "</code></div>\n",
                   DownloadLink(r));
   if (!r.omitted_data_note.empty()) {
     absl::StrAppend(&out, Element("p", "left-out", r.omitted_data_note), "\n");

@@ -7,8 +7,8 @@
 //   [data-step]        a step of its story, by index
 //   [data-evidence]    a reason to trust the run, by index
 //   [data-fault]       a row of the table of faults, by index
-//   #command, #copy    the command that repeats the run, and a button that
-//                      copies it; the button is hidden without scripts
+//   #command           the command that repeats the run; the script puts a
+//                      button for copying after it
 //   figure.anomaly     the transactions of a story (figures/txn_figure.h)
 //   #curves            the script draws throughput and latency here
 #ifndef WR_REPORTS_RENDER_HTML_TEXT_H_

@@ -220,11 +220,6 @@ class ShortChecks {
  public:
   ShortChecks(const RunReport& run, const Style& style)
       : run_(run), style_(style) {
-    if (run.judged < run.with_guarantee) {
-      not_checked_.push_back(
-          absl::StrCat(CountText(run.with_guarantee - run.judged), " of ",
-                       CountText(run.with_guarantee), " responses"));
-    }
     for (const VerdictLine& line : AllVerdictLines(run)) Add(line);
     for (const CheckResult& check : run.results.checks) {
       if (check.id == kLinearizableCheck && check.holds() &&
@@ -234,11 +229,6 @@ class ShortChecks {
             held_, label,
             absl::StrCat(label, " apart from ",
                          CountWithNoun(check.left_out, "weak read")));
-      }
-      if (check.id == kLostAcksCheck && check.holds() &&
-          check.verified_writes < check.coverage) {
-        not_checked_.push_back(CountWithNoun(
-            check.coverage - check.verified_writes, "overwritten write"));
       }
     }
   }
@@ -256,7 +246,7 @@ class ShortChecks {
     out += List(LineSign::kHolds,
                 CountWithNoun(held_.size(), "check") + " held", held_);
     if (run_.verdict == ReportVerdict::kFail) return out;
-    return out + List(LineSign::kNeutral, "not checked", not_checked_);
+    return out + List(LineSign::kNeutral, "not checked", NotChecked(run_));
   }
 
  private:
@@ -274,10 +264,10 @@ class ShortChecks {
         run_.verdict == ReportVerdict::kFail || violated ? ""
                                                          : line.verdict_label,
         style_);
-    if (line.kind == VerdictLine::kDetail) return;
-    if (line.kind == VerdictLine::kNotChecked) {
-      AddOnce(line.name, &not_checked_);
-    } else if (line.kind == VerdictLine::kAllowed) {
+    if (line.kind == VerdictLine::kDetail ||
+        line.kind == VerdictLine::kNotChecked)
+      return;
+    if (line.kind == VerdictLine::kAllowed) {
       allowed_.push_back(line.label());
       allowed_lines_ += text;
     } else if (line.kind == VerdictLine::kLimit) {
@@ -314,7 +304,6 @@ class ShortChecks {
   std::vector<std::string> other_failed_;
   std::vector<std::string> allowed_;
   std::vector<std::string> held_;
-  std::vector<std::string> not_checked_;
 };
 
 // ---- the explanation ----
@@ -635,6 +624,28 @@ void WriteFaults(const std::vector<ReportFault>& ledger, JsonWriter* json) {
 }
 
 }  // namespace
+
+std::vector<std::string> NotChecked(const RunReport& run) {
+  std::vector<std::string> items;
+  if (run.judged < run.with_guarantee) {
+    items.push_back(absl::StrCat(CountText(run.with_guarantee - run.judged),
+                                 " of ", CountText(run.with_guarantee),
+                                 " responses"));
+  }
+  for (const VerdictLine& line : AllVerdictLines(run)) {
+    if (line.kind == VerdictLine::kNotChecked &&
+        !absl::c_linear_search(items, line.name))
+      items.push_back(line.name);
+  }
+  for (const CheckResult& check : run.results.checks) {
+    if (check.id == kLostAcksCheck && check.holds() &&
+        check.verified_writes < check.coverage) {
+      items.push_back(CountWithNoun(check.coverage - check.verified_writes,
+                                    "overwritten write"));
+    }
+  }
+  return items;
+}
 
 std::string RunSummaryText(const RunReport& report,
                            const RunTextOptions& options, const Style& style) {

@@ -35,6 +35,9 @@ std::string RunFooterText(const RunReport& report, const Style& style);
 // PASS, FAIL, EXPECTED VIOLATION, DATA LOST, INCONCLUSIVE or STOPPED.
 Slice VerdictLabel(const RunReport& report);
 
+// What the run says nothing about: "session guarantees", "3 of 80 responses".
+std::vector<std::string> NotChecked(const RunReport& report);
+
 // "2 of the 5 faults, and wal.sync = \"none\""; empty without experiments.
 std::string NeededCausesText(const ReportCauses& causes);
 // "shrunk from 292 operations and 12 faults, with the same symptom".

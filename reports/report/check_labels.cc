@@ -19,6 +19,7 @@ constexpr KnownCheckLabels kKnownCheckLabels[] = {
     {"deleted keys are purged", "tombstone purging", "deleted keys not purged"},
     {"availability", "", "availability too low"},
     {"echo", "", "wrong echo"},
+    {"model", "", "not linearizable"},
     {"final sets", "", "wrong final set"},
     {"final sums", "", "wrong final sum"},
     {"logs and offsets", "", "inconsistent log"},

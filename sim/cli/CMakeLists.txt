@@ -55,6 +55,7 @@ wringer_library(
     campaign/doctor_command.cc
     check/check_command.cc
     check/check_txns.cc
+    check/model_command.cc
     query/query_command.cc
     query/query_text.cc
     run/crashcheck_command.cc

@@ -85,9 +85,10 @@ struct ShrinkOptionsCli {
 
 struct CheckOptionsCli {
   std::string history;
-  std::string model;   // of a Jepsen history
-  std::string level;   // "linearizable" or "all"; empty: not given
-  std::string format;  // empty: recognised from the content
+  std::string model;          // of a Jepsen history
+  std::string model_command;  // starts the user's model; empty: none
+  std::string level;          // "linearizable" or "all"; empty: not given
+  std::string format;         // empty: recognised from the content
   std::optional<std::string> initial;  // first value of a register
   std::string nil_reads;               // "any" or "absent"; empty: not given
   std::string isolation;               // of transactions; empty: the strictest

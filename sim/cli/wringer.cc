@@ -329,6 +329,8 @@ void AddCheck(CommandLine* line) {
       "--model", options->model,
       "Data model of a Jepsen history: cas-register, multi-register, mutex, "
       "kv, list-append, rw-register, bank, set, set-full, counter, queue");
+  app->add_option("--model-command", options->model_command,
+                  "Shell command that starts a model of your own");
   app->add_option("--level", options->level,
                   "Checks to run: linearizable or all (default: linearizable)");
   app->add_option("--format", options->format,

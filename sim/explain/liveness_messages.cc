@@ -775,6 +775,8 @@ void AddFinalReadsLine(const JudgedRun& run, std::vector<VerdictLine>* lines) {
   if (reads.status == FinalReadFacts::Status::kUnsupported &&
       run.result.end_reason == RunEnd::kCompleted &&
       run.result.metrics.operations.called > 0 &&
+      std::ranges::count(run.result.history.exchanges(), reports::Phase::kFinal,
+                         &reports::Exchange::phase) == 0 &&
       !run.result.history.final_state().recorded) {
     lines->push_back({LineSign::kNeutral, "final reads",
                       "not checked: these clients choose their own operations",

@@ -35,6 +35,7 @@ wringer_library(
   DEPS
     engine_base
     reports_history
+    reports_models
     reports_stats
     sim_core
     sim_disk

@@ -19,6 +19,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/run_context.h"
 #include "reports/history/history.h"
+#include "reports/models/model_verdict.h"
 #include "sim/harness/halt.h"
 #include "sim/harness/invariant.h"
 #include "sim/harness/liveness_facts.h"
@@ -160,6 +161,7 @@ struct RunResult {
 
   // Includes faults, node events and the final state. Seal() has been called.
   reports::History history;
+  std::optional<reports::ModelVerdict> model;  // if the user has a model
   Ledger ledger;
   std::vector<OracleViolation> findings;
   RuleCheckStatuses oracle_uses;

@@ -399,9 +399,9 @@ class Guests {
   virtual std::string KillProcess(NodeId node,
                                   absl::FunctionRef<bool(Slice)> matches,
                                   std::uint64_t key) = 0;
-  // True if a guest accepts TCP connections on this port of the node.
   // What the DNS server of each node knows now.
   virtual std::vector<HostRecord> DnsRecords() const = 0;
+  // True if a guest accepts TCP connections on this port of the node.
   virtual bool IsListening(NodeId node, std::uint16_t port) const = 0;
   // How often the node has stopped listening there. REQUIRES: it is up.
   virtual std::uint64_t CountClosings(NodeId node,
@@ -428,6 +428,8 @@ class Guests {
   // Creates an empty directory in memory, and returns its path on the node.
   // REQUIRES: Up.
   virtual std::string NewDirectory(NodeId node) = 0;
+  // Replaces the file `name` in kRecordDirectory. REQUIRES: Up.
+  virtual void PutFile(NodeId node, Slice name, Slice text) = 0;
   // Returns the files below such a directory or kRecordDirectory, by relative
   // path; none if the node has been killed since. Links appear as empty files.
   virtual StringMap<std::string> ReadDirectory(

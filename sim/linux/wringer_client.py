@@ -18,6 +18,7 @@ import _socket
 import itertools
 import os
 import sys
+import time
 from _thread import get_ident
 
 
@@ -68,6 +69,7 @@ class operation:
 
         with operation("enqueue", value=7): queue.put(7)
         with operation("dequeue") as op: op.value = queue.get()
+        with operation("balance", account="a", read_only=True) as op: op.value = bank.balance("a")
 
     NoEffect logs a failure, and any other exception an unknown outcome. Both propagate.
     """
@@ -89,6 +91,58 @@ class operation:
             self.log({"type": "ok", "value": self.value})
         else:
             self.log({"type": "fail" if isinstance(error, NoEffect) else "unknown", "error": repr(error)})
+
+
+def faults_have_ended():
+    """False during the faults. A load generator can loop until it is true."""
+    return os.path.exists("/.wringer/exchange/faults-ended")
+
+
+def wait_until_settled():
+    """Blocks until run.settle has passed since the faults ended."""
+    while not os.path.exists("/.wringer/exchange/settled"):
+        time.sleep(0.05)
+
+
+def quiet(seconds):
+    """Ends all faults, and postpones new ones for this long. Does not block."""
+    os.write(2, f"WRINGER quiet {round(seconds * 1000)}ms\n".encode())
+
+
+def serve_model(initial, step, key=None, read_only=()):
+    """Answers Wringer's questions about a model, for [model] or `wringer check --model-command`.
+
+    `step(state, op)` returns the next state and the result that `op` must have. It gets
+    its own copy of the state, which may consist of dicts, lists, sets, tuples and plain
+    values. `op` is a dict with the name as "op", the logged arguments, and the logged
+    "result" unless the outcome is unknown.
+
+    `key(op)` splits the history into parts that never affect each other; each begins with
+    `initial`. `read_only` names the operations that never change the state.
+    """
+    import json
+    import pickle
+    encode = json.JSONEncoder(sort_keys=True, default=sorted).encode
+    states = {}
+
+    def name(state):
+        text = encode(state)
+        if text not in states:
+            states[text] = pickle.dumps(state)
+        return text
+
+    responses, sys.stdout = sys.stdout, sys.stderr  # so that the model may print
+    for line in sys.stdin:
+        request = json.loads(line)
+        if request["type"] == "init":
+            response = {"state": name(initial), "read_only": list(read_only), "split": key is not None}
+        elif request["type"] == "key":
+            response = {"key": key(request["op"])}
+        else:
+            state, result = step(pickle.loads(states[request["state"]]), request["op"])
+            response = {"state": name(state), "result": result}
+        responses.write(encode(response) + "\n")
+        responses.flush()
 
 
 def serve(connect, servers=None):

@@ -38,6 +38,7 @@ constexpr Expectation kExpectations[] = {
      ResetExpectation<&ExpectSpec::recovers_under_load>},
     {"serves", kGuarantee, ResetExpectation<&ExpectSpec::serves>},
     {"nodes_recover", kGuarantee, ResetExpectation<&ExpectSpec::nodes_recover>},
+    {"queue_order", kGuarantee, ResetExpectation<&ExpectSpec::queue_order>},
     {"tolerates_loss_of", kGuarantee,
      ResetExpectation<&ExpectSpec::tolerates_loss_of>},
     {"crashes", kGuarantee, ResetExpectation<&ExpectSpec::crashes>},

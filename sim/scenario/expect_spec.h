@@ -102,6 +102,7 @@ struct ExpectSpec {
   // After the faults, every node must become ready again, and as many nodes
   // must serve clients as before.
   bool nodes_recover = true;
+  bool queue_order = false;  // a queue is first in, first out
   // The names of the nodes without any one of which the system must serve at
   // the end (sim/harness/black_box/node_loss.cc). Unset: `serves` decides.
   std::optional<std::vector<std::string>> tolerates_loss_of;

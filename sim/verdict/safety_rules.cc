@@ -231,7 +231,7 @@ class SafetyRules {
     reports::AddTransactionChecks(result_.history, level, &checks);
     inspector_.AddChecks(scenario_, result_,
                          level == reports::TxnLevel::kStrict, &checks);
-    absl::c_move(reports::CheckExchanges(result_.history),
+    absl::c_move(reports::CheckExchanges(result_.history, result_.model),
                  std::back_inserter(checks));
     CountLostWrites(scenario_, result_, &checks);
     JudgeUnexplained();

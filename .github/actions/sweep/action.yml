@@ -67,7 +67,7 @@ runs:
 
     - name: Upload reports and capsules
       if: always()
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.name }}-findings
         path: |

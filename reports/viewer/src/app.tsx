@@ -6,7 +6,7 @@ import { drawCurves } from './curves';
 import type { Document, Messages, Operations } from './document';
 import { Playback, type Logs } from './playback';
 import { infoOf } from './info';
-import { tieLog } from './log_lines';
+import { tieLog } from './log_table';
 import { choosePart, followPointer } from './pointer';
 import { Stage } from './stage';
 import { copyCommand, tieText } from './text';
@@ -119,12 +119,15 @@ export function App({ doc, ops, messages, logs }: {
     <>
       <div class="toolbar">
         {logs.length > 0 && <button type="button" class="play" aria-expanded={plays}
-          onClick={() => setPlays(!plays)}>{plays ? 'Close' : '▶ Play'}<kbd>p</kbd></button>}
+          onClick={(event) => {
+            setPlays(!plays);
+            if (event.detail > 0) event.currentTarget.blur();  // after a click, Space pauses
+          }}>{plays ? 'Close' : '▶ Play'}<kbd>p</kbd></button>}
         {doc.stories.length > 0 &&
           <button type="button" onClick={() => s!.home()}>Failure<kbd>0</kbd></button>}
         <button type="button" onClick={() => s!.everything()}>Whole run<kbd>a</kbd></button>
-        <button type="button" class="wide" aria-label="Zoom out" onClick={() => s!.zoom(2)}>−</button>
-        <button type="button" class="wide" aria-label="Zoom in" onClick={() => s!.zoom(0.5)}>+</button>
+        <button type="button" aria-label="Zoom out" onClick={() => s!.zoom(2)}>−</button>
+        <button type="button" aria-label="Zoom in" onClick={() => s!.zoom(0.5)}>+</button>
         <button type="button" class="wide" aria-pressed={s?.picture.showMessages ?? false}
           onClick={() => s!.toggleMessages()}>Messages<kbd>m</kbd></button>
         <span class="gap" />
@@ -132,7 +135,10 @@ export function App({ doc, ops, messages, logs }: {
           onInput={(event) => s!.search(event.currentTarget.value)}
           onKeyDown={(event) => {
             if (event.key === 'Enter') s!.nextFound(event.shiftKey ? -1 : 1);
-            if (event.key === 'Escape') event.currentTarget.blur();
+            if (event.key !== 'Escape') return;
+            event.currentTarget.value = '';
+            event.currentTarget.blur();
+            s!.search('');
           }} />
         <span class="found" role="status">{found}</span>
         <button type="button" aria-label="Keys" onClick={() => help.current!.showModal()}>?</button>

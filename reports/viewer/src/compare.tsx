@@ -1,10 +1,10 @@
 // The page of a comparison: the table, the runs behind each of its numbers, and
 // the plots.
 import { render } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import { valueText, type Comparison, type Design, type Row } from './compare_data';
 import { Curves, Timelines, Utilization } from './compare_plots';
-import { showCopyButton } from './text';
+import { copyText } from './text';
 
 interface Place { design: Design; row: Row }
 
@@ -32,8 +32,10 @@ function Runs({ doc, place }: { doc: Comparison; place: Place }) {
   const seed = doc.seeds[chosen];
   const command = `${design.command} --seed ${seed}`;
   const violated = doc.guarantees.filter((g) => design.guarantees[g.id][chosen] === '-').map((g) => g.title);
+  const panel = useRef<HTMLElement>(null);
+  useEffect(() => { panel.current!.scrollIntoView({ block: 'nearest' }); }, []);
   return (
-    <section class="runs" aria-label="Runs">
+    <section ref={panel} class="runs" aria-label="Runs">
       <h2>{design.name}: {row.title}</h2>
       <p class="note">{doc.measures.find((m) => m.id === row.measure)?.about}</p>
       <div class="seeds">{results.map((one) => (
@@ -44,7 +46,7 @@ function Runs({ doc, place }: { doc: Comparison; place: Place }) {
       <p class="note">{design.defects[seed] ?? design.dead[seed] ?? design.unmet[seed] ??
         (violated.length ? `Violated: ${violated.join(', ')}.` : 'No guarantee was violated.')}</p>
       <div class="repro"><span>Reproduce this run</span><code>{command}</code>
-        <button type="button" onClick={() => navigator.clipboard?.writeText(command)}>Copy</button></div>
+        <button type="button" onClick={({ currentTarget }) => copyText(currentTarget.previousElementSibling!, currentTarget)}>Copy</button></div>
     </section>
   );
 }
@@ -97,7 +99,6 @@ function App({ doc }: { doc: Comparison }) {
 }
 
 export function showComparison(place: HTMLElement) {
-  showCopyButton();
   const doc = JSON.parse(document.getElementById('data')!.textContent!) as Comparison;
   place.replaceChildren();
   render(<App doc={doc} />, place);

@@ -97,7 +97,8 @@ export function Timelines({ doc }: { doc: Comparison }) {
   const totals = (run: Timeline) => run.writes.map((writes, i) => writes + run.reads[i]);
   // A burst after an outage is clipped, or it would flatten everything else.
   const rates = runs.flatMap(totals).filter((rate) => rate > 0).sort((a, b) => a - b);
-  const top = Math.max(1, Math.min(rates.at(-1) ?? 0, 2 * (rates[Math.floor(0.9 * rates.length)] ?? 0)));
+  const peak = rates.at(-1) ?? 0;
+  const top = Math.max(1, Math.min(peak, 2 * (rates[Math.floor(0.9 * rates.length)] ?? 0)));
   const end = Math.max(1, ...runs.map((run) => run.period_ns * run.writes.length));
   const [width, height] = [1000, 60];
   const x = (ns: number) => width * ns / end;
@@ -115,7 +116,8 @@ export function Timelines({ doc }: { doc: Comparison }) {
           {doc.cells[0].timelines.map((_, i) => <option value={i}>seed {doc.seeds[i]}</option>)}</select>}
         {['writes', 'reads', 'fault'].map((kind) => (
           <span><svg viewBox="0 0 24 12" aria-hidden="true"><rect class={kind} width="24" height="12" /></svg>{kind}</span>))}
-        <span>Each strip shows 0 to {valueText('per-second', top)}.</span>
+        <span>Each strip shows 0 to {valueText('per-second', top)}.
+          {peak > top && ` Bursts of up to ${valueText('per-second', peak)} are cut off.`}</span>
       </p>
       {runs.map((run, i) => (
         <>

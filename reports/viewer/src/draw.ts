@@ -1,12 +1,12 @@
 // Draws the timeline (the "picture") from back to front, and the overview of
 // the run above it.
 import { faultyTimes } from './document';
+import { drawLogMarks } from './draw_log';
 import { drawMessages } from './draw_messages';
 import { drawCopies, drawDuty, drawFound, drawSteps } from './draw_story';
 import {
   drawAxis, drawClients, drawFaults, drawFaultTitles, drawNames, drawNodes, drawWorks,
 } from './draw_world';
-import { drawLogMarks } from './log_lines';
 import { begin, hatch } from './paint';
 import { xOf, type Picture } from './picture';
 import { font } from './theme';

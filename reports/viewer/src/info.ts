@@ -71,6 +71,6 @@ export function infoOf(s: Picture): Info {
   if (s.showMessages) return ofMessages(s);
   return {
     strong: '',
-    rest: `Time runs from left to right. Hover for details. ${s.layout.hidden}`.trim(),
+    rest: `Time runs from left to right. Select anything for details. ${s.layout.hidden}`.trim(),
   };
 }

@@ -5,20 +5,20 @@ import { render } from 'preact';
 import { App } from './app';
 import { showComparison } from './compare';
 import { readDocument, readLogs, readMessages, readOperations } from './document';
-import { showCopyButton } from './text';
+import { addCopyButtons } from './text';
 
 async function start() {
+  addCopyButtons();
   const comparison = document.getElementById('compare');
   if (comparison) {
     showComparison(comparison);
     return;
   }
   const place = document.getElementById('picture');
-  if (!place) {  // the pages of a sweep and of a check need no script
+  if (!place) {  // the pages of a sweep and of a check have no timeline
     document.body.dataset.ready = '0';  // for tests
     return;
   }
-  showCopyButton();
   if (!('DecompressionStream' in window)) {
     place.textContent = 'This browser cannot display the timeline. The text of this report contains all results.';
     return;

@@ -47,6 +47,8 @@ export class Stage {
   // Draws immediately. Other files call `changed`, which draws at most once per
   // frame.
   draw() {
+    // A hidden or very narrow page has no time axis, so no time has a position.
+    if (this.picture.width <= this.picture.layout.gutter) return;
     drawLanes(this.lanes, this.picture);
     drawOverview(this.overview, this.picture);
   }
@@ -131,8 +133,10 @@ export class Stage {
   select(thing: Thing | null) {
     const again = same(thing, this.picture.selected);
     this.picture.selected = thing;
-    if (thing?.kind === 'evidence') this.go(...this.doc.evidence[thing.at].view);
-    else if (thing && again) this.closeUp();
+    if (thing?.kind === 'evidence') {
+      const [from, to] = this.doc.evidence[thing.at].view;
+      if (to > 0) this.go(from, to);  // some evidence is about no particular time
+    } else if (thing && again) this.closeUp();
     else if (thing) this.bringIntoView(thing);
     this.changed();
   }
@@ -142,10 +146,11 @@ export class Stage {
     if (at?.kind === 'op') return [ops.call[at.at], ops.end[at.at]];
     if (at?.kind === 'fault') return [this.doc.faults[at.at].from, this.doc.faults[at.at].to];
     if (at?.kind === 'log') return [this.picture.log[at.at].t, this.picture.log[at.at].t];
-    if (at?.kind === 'role') {
-      const t = thing?.kind === 'step' ? this.picture.story!.steps[thing.at].t : this.doc.roles[at.at][1];
+    if (thing?.kind === 'step') {
+      const { t } = this.picture.story!.steps[thing.at];
       return [t - 15_000, t + 15_000];
     }
+    if (at?.kind === 'role') return [this.doc.roles[at.at][1], this.doc.roles[at.at][2]];
     return null;
   }
   closeUp() {
@@ -154,13 +159,18 @@ export class Stage {
     const span = Math.max(2000, extent[1] - extent[0]);
     this.go(extent[0] - span * 0.5, extent[1] + span * 0.7);
   }
+  // Moves the view only if the moment of a step, or all of another object, is outside.
   private bringIntoView(thing: Thing) {
+    const { from, to, story } = this.picture;
+    if (thing.kind === 'step') {
+      const t = Math.max(0, story!.steps[thing.at].t);
+      if (t >= from && t <= to && to - from >= shortestHome) return;
+      if (t >= story!.from && t <= story!.to) return this.home();
+      const span = Math.max(to - from, shortestHome);
+      return this.go(t - span * 0.3, t + span * 0.7);
+    }
     const extent = this.extent(thing);
-    const { from, to } = this.picture;
-    if (!extent) return;
-    const tooClose = to - from < 20_000 && thing.kind === 'step';
-    if (!tooClose && extent[0] >= from && extent[0] <= to) return;
-    if (thing.kind === 'step') return this.home();
+    if (!extent || (extent[1] >= from && extent[0] <= to)) return;
     const span = Math.max(to - from, (extent[1] - extent[0]) * 1.5);
     this.go(extent[0] - span * 0.3, extent[0] + span * 0.7);
   }

@@ -4,9 +4,7 @@
 import { same, target, type Thing } from './picture';
 import type { Stage } from './stage';
 
-export async function copyCommand() {
-  const command = document.getElementById('command')!;
-  const button = document.getElementById('copy')!;
+export async function copyText(command: Element, button: Element) {
   try {
     await navigator.clipboard.writeText(command.textContent!);
   } catch {
@@ -18,10 +16,15 @@ export async function copyCommand() {
   setTimeout(() => { button.textContent = 'Copy'; }, 1500);
 }
 
-export function showCopyButton() {
-  const button = document.getElementById('copy')!;
-  button.hidden = false;
-  button.addEventListener('click', copyCommand);
+export const copyCommand = () => document.querySelector<HTMLElement>('#command + button')!.click();
+
+// Puts a button after each command of the page.
+export function addCopyButtons() {
+  for (const command of document.querySelectorAll('.repro code')) {
+    const button = Object.assign(document.createElement('button'), { type: 'button', textContent: 'Copy' });
+    button.addEventListener('click', () => copyText(command, button));
+    command.after(button);
+  }
 }
 
 export function tieText(stage: Stage) {

@@ -9,6 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "engine/base/status_macros.h"
 #include "engine/base/suggest.h"
 #include "reports/check/check_foreign.h"
 #include "reports/check/check_history.h"
@@ -20,6 +21,7 @@
 #include "reports/history/jsonl.h"
 #include "reports/history/unpack.h"
 #include "reports/history/utf8.h"
+#include "reports/models/foreign_calls.h"
 #include "reports/render/check_lines.h"
 #include "reports/render/check_page.h"
 #include "reports/render/figures/latency_figure.h"
@@ -33,6 +35,7 @@
 #include "reports/report/sequence.h"
 #include "reports/transactions/transactions.h"
 #include "sim/cli/check/check_txns.h"
+#include "sim/cli/check/model_command.h"
 #include "sim/cli/commands.h"
 #include "sim/cli/load.h"
 #include "sim/cli/terminal.h"
@@ -119,6 +122,7 @@ std::vector<std::pair<Slice, std::optional<std::string>>> CheckOptionValues(
     return value.empty() ? std::nullopt : std::optional(value);
   };
   return {{"--model", given(options.model)},
+          {"--model-command", given(options.model_command)},
           {"--level", given(options.level)},
           {"--initial", options.initial},
           {"--nil-reads", given(options.nil_reads)},
@@ -216,6 +220,39 @@ void RequireSearchForLoss(CheckResult* result) {
   result->notes.insert(result->notes.begin(), result->summary);
 }
 
+constexpr char kModelAdvice[] =
+    "docs/reference/clients.md describes models and their protocol";
+
+int CheckApplicationHistory(const CommonOptions& common,
+                            const CheckOptionsCli& options,
+                            const reports::History& history) {
+  if (options.model_command.empty()) {
+    return PrintError("only a model can judge the operations of an application",
+                      "add --model-command, such as \"python3 model.py\"");
+  }
+  if (HasUnusedOption(options, "an application's history",
+                      {"--model-command", "--budget"}))
+    return sim::kUsage;
+  const auto judge = [&]() -> absl::StatusOr<reports::ModelVerdict> {
+    ModelCommand command(options.model_command);
+    WR_ASSIGN_OR_RETURN(const auto model, command.Connect());
+    const auto calls = reports::ModelCallsOf(history);
+    return reports::JudgeWithModel(
+        calls, model.get(),
+        options.budget > 0 ? options.budget
+                           : reports::DefaultModelSteps(calls.size()));
+  };
+  const auto verdict = judge();
+  if (!verdict.ok())
+    return PrintError(verdict.status().message(), kModelAdvice);
+  const auto results = reports::CheckExchanges(history, *verdict);
+  return WritePageIfRequested(PrintNativeResults(common, history, results),
+                              options, history, results,
+                              [&](const reports::Finding& finding) {
+                                return reports::OrderFigure(history, finding);
+                              });
+}
+
 int CheckNativeFile(const CommonOptions& common, const CheckOptionsCli& options,
                     Slice text) {
   const auto history = reports::ReadJsonl(text);
@@ -226,6 +263,11 @@ int CheckNativeFile(const CommonOptions& common, const CheckOptionsCli& options,
         "see docs/reference/history-format.md for the format; histories from "
         "other tools require --format and --model");
   }
+  const auto own = std::size_t(
+      std::ranges::count(history->exchanges(), reports::DataType::kApplication,
+                         &reports::Exchange::type));
+  if (own > 0 && own == history->call_count())
+    return CheckApplicationHistory(common, options, *history);
   if (const auto key = reports::FindSharedKey(*history)) {
     return PrintError(
         absl::StrCat(options.history, ": the key \"",
@@ -435,8 +477,42 @@ int CheckImportedHistory(const CommonOptions& common,
                              history->ops.size());
 }
 
+int CheckForeignFileWithModel(const CommonOptions& common,
+                              const CheckOptionsCli& options, Slice format,
+                              Slice text) {
+  const bool is_log = format == "jepsen-log";
+  std::vector<Slice> used = {"--model-command", "--budget"};
+  if (!is_log) used.push_back("--sort-by");
+  if (HasUnusedOption(options, "your own model", used)) return sim::kUsage;
+  const auto check = [&]() -> absl::StatusOr<CheckResult> {
+    std::string converted;
+    if (is_log) {
+      WR_ASSIGN_OR_RETURN(converted, reports::JepsenLogAsEdn(text));
+    }
+    ModelCommand command(options.model_command);
+    WR_ASSIGN_OR_RETURN(const auto model, command.Connect());
+    return reports::CheckForeignWithModel(
+        is_log ? converted : text,
+        format == "jepsen-json" ? reports::EdnDialect::kJson
+                                : reports::EdnDialect::kEdn,
+        is_log ? reports::EventOrder::kLines : EventOrderOf(options),
+        model.get(), options.budget);
+  };
+  const auto result = check();
+  if (!result.ok()) {
+    return PrintError(
+        absl::StrCat(options.history, ": ",
+                     reports::PrintableText(result.status().message())),
+        kModelAdvice);
+  }
+  return ReportForeignResult(common, options, reports::ForeignHistory(),
+                             *result, result->coverage);
+}
+
 int CheckForeignFile(const CommonOptions& common,
                      const CheckOptionsCli& options, Slice format, Slice text) {
+  if (!options.model_command.empty())
+    return CheckForeignFileWithModel(common, options, format, text);
   if (format != "porcupine-kv" &&
       (options.model.empty() || IsTxnModel(options.model))) {
     const bool is_log = format == "jepsen-log";

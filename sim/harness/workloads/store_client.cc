@@ -502,6 +502,8 @@ StoreClients::StoreClients(Testbed* testbed, CallRecorder* calls)
   const Scenario& scenario = testbed->scenario;
   RandomStream random(testbed->world.seed(), PurposeId("workload.lists"));
   state_.max_list_length = kListLengths[random.Below(std::size(kListLengths))];
+  testbed->result.history.requirements().queue_order =
+      scenario.expect.queue_order;
   testbed->result.history.requirements().fresh_reads =
       !CollectionsOf(scenario.workload.mix).empty() &&
       scenario.expect.consistency.value_or(Consistency::kLinearizable) ==

@@ -106,13 +106,17 @@ void GuestDeployment::WatchForTriggers(guest::GuestOptions* options) {
         TraceFileCall(&testbed(), site.node, site.call,
                       site.file + (site.truncates ? kTruncateSuffix : ""));
       }
-      if (IsDriver(site.node)) return false;
       const auto release = [this, node = site.node, ticket = site.hold_id] {
         guests_->ReleaseHeldThread(node, ticket);
       };
+      FaultDriver* const driver = testbed().driver;
+      if (IsDriver(site.node)) {
+        return IsExternal(site.node) && IsSocket(site.file) &&
+               driver != nullptr &&
+               driver->OnExternalSend(site.file, site.node, site.at, release);
+      }
       if (!prints)
         return OnSyscallSite(site.node, site.call, site.file, site.at, release);
-      FaultDriver* const driver = testbed().driver;
       return driver != nullptr &&
              driver->OnOutput(site.text, site.node, site.at, release);
     };

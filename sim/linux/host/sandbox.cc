@@ -481,6 +481,13 @@ void Sandbox::MakeDirectory(const std::string& path) const {
   ::fchmod(Open(path, O_RDONLY | O_DIRECTORY).get(), 0777);
 }
 
+void Sandbox::ReplaceFile(const std::string& path, Slice text) const {
+  Remove(path);
+  const Descriptor file = Open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+  ::fchmod(file.get(), 0644);
+  WriteText(OwnDescriptorPath(file.get()), text, 0).IgnoreError();
+}
+
 void Sandbox::MakeLink(const std::string& target,
                        const std::string& path) const {
   const auto [parent, name] = OpenParent(path);

@@ -105,6 +105,7 @@ class Sandbox {
   // These do nothing on an error. The directory is writable for all.
   void MakeDirectory(const std::string& path) const;
   void MakeLink(const std::string& target, const std::string& path) const;
+  void ReplaceFile(const std::string& path, Slice text) const;
   void Remove(const std::string& path) const;
   // Numbers the file systems that belong to this sandbox from 1; 0 for others.
   int NumberOfDevice(dev_t device) const;

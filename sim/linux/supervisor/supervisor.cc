@@ -225,6 +225,10 @@ class Supervisor final : public Guests {
     return LaunchMain(node);
   }
   std::string NewDirectory(NodeId node) override;
+  void PutFile(NodeId node, Slice name, Slice text) override {
+    KernelOf(node).sandbox().ReplaceFile(
+        absl::StrCat(kRecordDirectory, "/", name), text);
+  }
   StringMap<std::string> ReadDirectory(
       NodeId node, const std::string& directory) const override;
   void WriteLine(CommandId command, Slice line) override {

@@ -167,7 +167,9 @@ const Table& BlackBoxExpectTable() {
                       "write_outage", "read_outage", "latency", "throughput"});
     table.fields.insert(
         std::ranges::find(table.fields, Slice("availability"), &Field::key),
-        {Value<ChoiceCodec<ServiceExpectation>, &S::serves>(
+        {Value<FlagCodec, &S::queue_order>(
+             "queue_order", "require that a queue is first in, first out"),
+         Value<ChoiceCodec<ServiceExpectation>, &S::serves>(
              "serves",
              "when operations must succeed, once the recovery time has passed"),
          Value<FlagCodec, &S::nodes_recover>(

@@ -5,6 +5,8 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "sim/harness/workloads/outcome.h"
+#include "sim/systems/library/library_model.h"
 #include "sim/systems/library/node_host.h"
 
 namespace wringer {
@@ -102,6 +104,37 @@ void Operation::Failed(Slice error) {
     calls->EndAsFailed(number_, server, error);
   }
 }
+
+// ---- PendingCall ----
+
+PendingCall::PendingCall(Node* node, const Call& call) : node_(node) {
+  if (!IsClient(node->id()) || call.op.empty())
+    throw std::logic_error(
+        "only a client can begin a call, and it needs an op");
+  if (sim::CallRecorder* const calls = node->host_->recorder()) {
+    number_ = calls->BeginExchange(
+        node->id(), {.type = reports::DataType::kApplication,
+                     .kind = call.read_only ? reports::ExchangeKind::kRead
+                                            : reports::ExchangeKind::kWrite,
+                     .request = sim::RequestBodyOf(call)});
+  }
+}
+
+PendingCall::~PendingCall() {
+  sim::CallRecorder* const calls = node_->host_->recorder();
+  if (!ended_ && calls != nullptr)
+    calls->EndExchange(number_, kNoNode, sim::UnknownEffect(""));
+}
+
+void PendingCall::End(const absl::StatusOr<std::string>& response) {
+  if (std::exchange(ended_, true))
+    throw std::logic_error("a call was ended twice");
+  if (sim::CallRecorder* const calls = node_->host_->recorder())
+    calls->EndExchange(number_, node_->last_sender_, response);
+}
+
+void PendingCall::Returned(Slice result) { End(sim::ResponseBodyOf(result)); }
+void PendingCall::Failed(Slice error) { End(sim::NoEffect(error)); }
 
 // ---- Transaction ----
 

@@ -22,7 +22,9 @@
 #include <typeindex>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "engine/env/env.h"
+#include "sim/systems/library/model.h"
 
 namespace wringer {
 
@@ -138,6 +140,28 @@ class Transaction {
   bool ended_ = false;
 };
 
+// An operation of your own (model.h). End it by one call. If it is destroyed
+// before, its outcome is unknown. Misuse throws std::logic_error.
+class PendingCall {
+ public:
+  ~PendingCall();
+  PendingCall(const PendingCall&) = delete;
+  PendingCall& operator=(const PendingCall&) = delete;
+
+  void Returned(Slice result = "");
+  // It has no effect, and never will have one.
+  void Failed(Slice error);
+
+ private:
+  friend class Node;
+  PendingCall(Node* node, const Call& call);
+  void End(const absl::StatusOr<std::string>& response);
+
+  Node* const node_;
+  std::size_t number_ = 0;
+  bool ended_ = false;
+};
+
 class Node : private env::MessageReceiver, private env::TimerTarget {
  public:
   // Only the library creates nodes.
@@ -200,6 +224,7 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
   // `expected`: a value that a read has returned, or "" for none.
   Operation BeginCompareAndSet(Slice key, Slice expected);
   Transaction BeginTransaction();
+  PendingCall Begin(const Call& call) { return {this, call}; }
 
   // ---- diagnostics: both appear in the HTML report, and with -v ----
   void Log(Slice text);
@@ -215,6 +240,7 @@ class Node : private env::MessageReceiver, private env::TimerTarget {
 
  private:
   friend class Operation;
+  friend class PendingCall;
   friend class Transaction;
   void OnMessage(NodeId from, Slice bytes) override;
   void OnTimer(std::uint64_t) override { inbox_waiters_.WakeAll(); }

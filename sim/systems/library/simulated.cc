@@ -12,6 +12,7 @@
 #include "sim/harness/workloads/store_client.h"
 #include "sim/scenario/schema/schema.h"
 #include "sim/systems/library/host_calls.h"
+#include "sim/systems/library/library_model.h"
 #include "sim/systems/library/node_host.h"
 
 namespace wringer::sim {
@@ -97,6 +98,15 @@ class LibraryDeployment final : public BlackBox,
     if (loop().has_ended_early()) return;
     for (const Simulation::End& end : parts_.ends) {
       assertions().Check({Rule::kInTheEnd, holds(end), end.name}, kNoNode);
+    }
+    if (!parts_.new_model) return;
+    auto verdict = JudgeCalls(calls().history(), parts_.new_model().get());
+    if (verdict.ok()) {
+      testbed().result.model = *std::move(verdict);
+    } else {
+      assertions().Check(
+          {Rule::kAlways, false, "the model works", verdict.status().message()},
+          kNoNode);
     }
   }
   void ShutDown() override {

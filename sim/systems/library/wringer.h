@@ -68,6 +68,18 @@ class Simulation {
     return *this;
   }
 
+  // The calls of Node::Begin must be linearizable with the model `T`. A
+  // default-constructed T is the initial state, and states can be copied and
+  // compared with <. `std::string Step(const Call&)` changes the state, and
+  // returns what the call must return. `std::string Text() const` describes it.
+  // An optional `static std::string Partition(const Call&)` splits the history
+  // into parts that never affect each other.
+  template <typename T>
+  Simulation& Model() {
+    parts_.new_model = [] { return std::make_unique<StatesOf<T>>(); };
+    return *this;
+  }
+
   // The command line: run, sweep, fuzz, replay, verify, shrink, explain,
   // scenario and serve. Returns the exit code.
   int Main(int argc, char** argv) const;
@@ -98,6 +110,7 @@ class Simulation {
     Connect store;
     bool handles_disk_errors = false;
     std::vector<End> ends;
+    std::function<std::unique_ptr<ModelStates>()> new_model;  // may be null
     // Whether an assertion of the unit test has failed; null outside a test.
     std::function<bool()> test_has_failed;
   };

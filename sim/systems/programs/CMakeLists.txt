@@ -20,8 +20,11 @@ wringer_library(
     clients/client_program.cc
     connection_log.cc
     containers.cc
+    driver_requests.cc
+    external_faults.cc
     health_checks.cc
     health_spec.cc
+    model_program.cc
     operator_commands.cc
     program_restarts.cc
     programs_deployment.cc
@@ -32,7 +35,7 @@ wringer_library(
     spec/programs_schema.cc
     spec/programs_spec.cc
     start_advice.cc
-  DEPS sim_drivers sim_image sim_guest_deployment sim_guest_client sim_scenario_format
+  DEPS reports_models sim_drivers sim_image sim_guest_deployment sim_guest_client sim_scenario_format
   PRIVATE_DEPS absl::strings absl::time OpenSSL::Crypto)
 target_link_options(sim_programs INTERFACE
                     LINKER:--undefined=wringer_programs_system)

@@ -391,9 +391,12 @@ absl::StatusOr<std::map<NodeId, NodeId>> ArrangeDisks(
       disks[owners[i]].push_back(&volume);
     if (std::ranges::count(owners, owners[i]) == 1) continue;
     const NodeId id = node.runtime->id();
-    if (RoleOf(GuestOf(scenario, id)) == NodeRole::kDriver) {
+    if (const NodeRole role = RoleOf(GuestOf(scenario, id));
+        role == NodeRole::kDriver || role == NodeRole::kExternal) {
       return ErrorWithAdvice(
-          absl::StrCat("the driver ", NodeName(id),
+          absl::StrCat(role == NodeRole::kDriver ? "the driver "
+                                                 : "the external service ",
+                       NodeName(id),
                        " shares a volume, so a power loss would stop it"),
           "remove the volume, and run the commands that need it on a server");
     }

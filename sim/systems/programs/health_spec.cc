@@ -39,7 +39,8 @@ absl::StatusOr<HealthSpec> HealthSpecOf(const Scenario& scenario, NodeId node,
   const GuestSpec& group = GuestOf(scenario, node);
   const ReadySpec& ready = group.ready;
   // Jobs and drivers often use a server's image without running its server.
-  if (ready.healthcheck == false || RoleOf(group) != NodeRole::kServer)
+  if (ready.healthcheck == false || RoleOf(group) == NodeRole::kJob ||
+      RoleOf(group) == NodeRole::kDriver)
     of_image = {};
   const std::string inherited = CommandOfHealthTest(of_image.test);
   HealthSpec spec{

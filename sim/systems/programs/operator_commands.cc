@@ -37,13 +37,15 @@ bool IsRandom(const CommandSpec& spec) {
 OperatorCommands::OperatorCommands(const Testbed* testbed, BlackBox* run,
                                    guest::Guests* guests,
                                    DeferredCalls* deferred,
-                                   std::function<bool(NodeId)> is_ready)
+                                   std::function<bool(NodeId)> is_ready,
+                                   const OperationLog* operations)
     : testbed_(*testbed),
       scenario_(testbed->scenario),
       black_box_(*run),
       guests_(*guests),
       deferred_(*deferred),
       is_ready_(std::move(is_ready)),
+      operations_(*operations),
       random_(run->world().seed(), PurposeId("programs.commands")) {
   for (const CommandSpec& spec : ProgramsSpecOf(scenario_).commands) {
     for (const NodeId node : spec.node == "all"
@@ -136,15 +138,21 @@ void OperatorCommands::Launch(Command* command) {
     });
   }
   const std::string text = ExpandPlaceholders(scenario_, node, spec.run);
-  const bool has_reports = absl::StrContains(
-      absl::StrReplaceAll(text, {{"${", ""}}), kReportsPlaceholder);
-  command->junit_directory = has_reports ? guests_.NewDirectory(node) : "";
+  command->junit_directory = UsesPlaceholder(text, kReportsPlaceholder)
+                                 ? guests_.NewDirectory(node)
+                                 : "";
+  constexpr Slice kHistoryFile = "history.ndjson";
+  if (UsesPlaceholder(text, kHistoryPlaceholder))
+    guests_.PutFile(node, kHistoryFile, operations_.AsJsonLines());
   // After a dollar sign, the shell means a variable.
   const auto id = guests_.RunCommand(
-      node, absl::StrReplaceAll(
-                text, {{"${", "${"},
-                       {"{copy}", absl::StrCat(command->copy_number)},
-                       {kReportsPlaceholder, command->junit_directory}}));
+      node,
+      absl::StrReplaceAll(
+          text, {{"${", "${"},
+                 {"{copy}", absl::StrCat(command->copy_number)},
+                 {kHistoryPlaceholder,
+                  absl::StrCat(guest::kRecordDirectory, "/", kHistoryFile)},
+                 {kReportsPlaceholder, command->junit_directory}}));
   command->state = id.ok() ? State::kRunning : State::kFailed;
   command->id = id.value_or(guest::CommandId{});
   command->result = id.ok() ? "still running" : id.status().ToString();

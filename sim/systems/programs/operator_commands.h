@@ -16,6 +16,7 @@
 #include "sim/linux/deployment/node_output.h"
 #include "sim/linux/guests.h"
 #include "sim/systems/programs/drivers/junit.h"
+#include "sim/systems/programs/drivers/operation_log.h"
 #include "sim/systems/programs/spec/programs_spec.h"
 
 namespace wringer::sim {
@@ -27,7 +28,8 @@ class OperatorCommands {
   // its node.
   OperatorCommands(const Testbed* testbed, BlackBox* run, guest::Guests* guests,
                    DeferredCalls* deferred,
-                   std::function<bool(NodeId)> is_ready);
+                   std::function<bool(NodeId)> is_ready,
+                   const OperationLog* operations);
 
   // The commands of the load begin at their times, counted from now. Those
   // before and after it begin at once, one after the other. Before the load,
@@ -93,6 +95,7 @@ class OperatorCommands {
   guest::Guests& guests_;
   DeferredCalls& deferred_;
   const std::function<bool(NodeId)> is_ready_;
+  const OperationLog& operations_;
   RandomStream random_;
   std::vector<Command> commands_;
 };

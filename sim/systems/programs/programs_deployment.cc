@@ -23,9 +23,11 @@
 #include "sim/systems/programs/clients/built_in_stores.h"
 #include "sim/systems/programs/clients/client_program.h"
 #include "sim/systems/programs/connection_log.h"
+#include "sim/systems/programs/driver_requests.h"
 #include "sim/systems/programs/drivers/antithesis.h"
 #include "sim/systems/programs/drivers/operation_log.h"
 #include "sim/systems/programs/health_checks.h"
+#include "sim/systems/programs/model_program.h"
 #include "sim/systems/programs/operator_commands.h"
 #include "sim/systems/programs/program_restarts.h"
 #include "sim/systems/programs/start_advice.h"
@@ -80,6 +82,9 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
     return groups_.contains(node) &&
            (RoleOf(group(node)) != NodeRole::kServer ||
             finished_jobs_.contains(node));
+  }
+  bool IsExternal(NodeId node) const override {
+    return groups_.contains(node) && RoleOf(group(node)) == NodeRole::kExternal;
   }
   void Terminate(NodeId node) override;
   bool IsContainer(NodeId node) const override {
@@ -166,7 +171,8 @@ class ProgramsDeployment final : public GuestDeployment, private StoreClients {
   std::map<NodeId, HealthSpec> health_specs_;  // of the servers
   std::optional<HealthChecks> health_;
   std::optional<ProgramRestarts> restarts_;
-  OperationLog operations_{&calls()};
+  OperationLog operations_{&calls(), spec_.model.has_value()};
+  std::optional<ModelProgram> model_;
   bool history_closed_ = false;  // the final checks are over
   std::string date_advice_;      // see AdviceAboutDate
   std::set<NodeId> finished_jobs_;
@@ -283,8 +289,10 @@ absl::Status ProgramsDeployment::Create(SetupCache* setups,
         {.runtime = &machine(client).runtime(), .environment = environment});
   }
   WR_RETURN_IF_ERROR(CreateGuests(std::move(nodes), std::move(options)));
-  commands_.emplace(&testbed(), this, &guests(), &deferred_,
-                    [this](NodeId node) { return IsReadyForCommands(node); });
+  commands_.emplace(
+      &testbed(), this, &guests(), &deferred_,
+      [this](NodeId node) { return IsReadyForCommands(node); }, &operations_);
+  model_.emplace(&testbed(), &loop(), &guests());
   health_.emplace(&testbed(), &health_specs_, &guests(), &deferred_);
   restarts_.emplace(&testbed(), this, &guests(), &deferred_, status(),
                     [this](NodeId node) { health_->OnStart(node); });
@@ -600,7 +608,7 @@ std::string ProgramsDeployment::Recreate(NodeId node, bool keep_root) {
 bool ProgramsDeployment::ConsumeProtocolLine(const guest::OutputLine& line) {
   const NodeId node = line.command.node;
   return IsClient(node) ? client_programs_[node]->TakeResponse(line)
-                        : health_->TakeLine(line);
+                        : health_->TakeLine(line) || model_->TakeLine(line);
 }
 
 void ProgramsDeployment::OnRecord(const guest::OutputLine& record) {
@@ -643,7 +651,8 @@ void ProgramsDeployment::OnOperation(const guest::OutputLine& line,
           : operations_.Add(line.command.id.value(), json,
                             commands_->IsFinalCheck(line.command.id)
                                 ? reports::Phase::kFinal
-                                : reports::Phase::kLoad);
+                                : reports::Phase::kLoad,
+                            world().scenario_now());
   if (!added.ok()) {
     return Abort(absl::InvalidArgumentError(absl::StrCat(
         NodeName(line.command.node), " logged an invalid operation: ",
@@ -664,6 +673,7 @@ void ProgramsDeployment::OnLogLine(const guest::OutputLine& line) {
   commands_->OnLine(line);
   if (const auto json = FindLoggedOperation(line.text))
     OnOperation(line, *json);
+  Abort(HandleQuietRequest(line.text, &testbed()));
   if (!Up(node)) return;
   const GuestSpec& row = group(node);
   if (absl::StrContains(line.text, row.ready.says))
@@ -681,7 +691,7 @@ void ProgramsDeployment::OnLogLine(const guest::OutputLine& line) {
 void ProgramsDeployment::OnExit(const guest::CommandExit& exit) {
   const NodeId node = exit.command.node;
   if (IsClient(node)) return client_programs_[node]->OnExit(exit);
-  if (health_->TakeExit(exit)) return;
+  if (health_->TakeExit(exit) || model_->TakeExit(exit)) return;
   commands_->OnExit(exit, IsShuttingDown(node));
   if (IsShuttingDown(node) && !group(node).image.empty() &&
       exit.command.id == guests().MainCommand(node)) {
@@ -736,11 +746,16 @@ bool ProgramsDeployment::TakeProgramExit(const guest::CommandExit& exit) {
 // ---- the end ----
 
 void ProgramsDeployment::AwaitCommands(Phase phase) {
-  loop().RunFor(kStepLimit + commands_->TotalTimeoutOf(phase),
+  const Nanos settle = phase == Phase::kLoad ? scenario().run.settle : 0;
+  loop().RunFor(kStepLimit + settle + commands_->TotalTimeoutOf(phase),
                 [this] { return !commands_->busy(); });
 }
 
 void ProgramsDeployment::AwaitConvergence() {
+  AnnouncePhase(kFaultsEndedFile, Replicas(), &guests());
+  deferred_.Schedule(scenario().run.settle, [this] {
+    AnnouncePhase(kSettledFile, Replicas(), &guests());
+  });
   AwaitCommands(Phase::kLoad);
   // Without clients, the programs' own assertions are the whole test.
   if (Clients().empty()) loop().RunTo(world().now() + scenario().run.settle);
@@ -796,6 +811,7 @@ void ProgramsDeployment::RunFinalChecks() {
       std::ranges::any_of(Replicas(), is_unhealthy)) {
     RecheckNodes();
   }
+  if (!Aborted()) Abort(model_->Judge());
 }
 
 // An explicit role needs no reminder.

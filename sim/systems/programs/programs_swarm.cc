@@ -11,6 +11,7 @@
 #include "sim/harness/nemesis/search.h"
 #include "sim/harness/run.h"
 #include "sim/scenario/names.h"
+#include "sim/systems/programs/external_faults.h"
 #include "sim/systems/programs/spec/programs_spec.h"
 
 namespace wringer::sim {
@@ -352,6 +353,7 @@ void FinishProgramsSwarm(std::uint64_t seed, bool faults_drawn, Scenario* s) {
     ReplaceDrivers(seed, s);
     SpareNodes(seed, s);
     if (!is_probe && !AddProcessKills(seed, s)) AddRecreations(seed, s);
+    if (!is_probe) AddFaultsOfExternalServices(seed, s);
   }
   if (absl::c_any_of(s->faults.timeline, swarm::MayHitFirstStart))
     s->system_data.As<ProgramsSpec>().sync_before_load = false;

@@ -223,6 +223,12 @@ void FaultDriver::Withdraw(const std::vector<std::string>& ids) {
   }
 }
 
+void FaultDriver::BeginQuietPeriod(Nanos length) {
+  if (healed_) return;
+  quiet_until_ = std::max(quiet_until_, world_->now() + length);
+  for (std::size_t i = 0; i < faults_.size(); ++i) End(i);
+}
+
 void FaultDriver::Freeze() {
   StopTriggers();
   for (Fault& fault : faults_) {
@@ -340,6 +346,18 @@ bool FaultDriver::OnOutput(Slice text, NodeId node, Nanos at,
   return HoldThread(meets, "write to the log", node, at, std::move(release));
 }
 
+bool FaultDriver::OnExternalSend(Slice socket, NodeId node, Nanos at,
+                                 std::function<void()> release) {
+  const auto meets = [&](const FaultSpec& fault) {
+    const FaultTrigger& trigger = fault.trigger;
+    return trigger.kind == FaultTrigger::Kind::kCall &&
+           trigger.node == Target::Node(node) && trigger.text == "write" &&
+           MatchesFile(trigger.file, socket);
+  };
+  return HoldThread(meets, absl::StrCat("write ", socket), node, at,
+                    std::move(release));
+}
+
 bool FaultDriver::OnFunction(Slice name, NodeId node, Nanos at,
                              std::function<void()> release) {
   const auto meets = [name](const FaultSpec& fault) {
@@ -435,7 +453,17 @@ void FaultDriver::Schedule(std::size_t index, Nanos at,
 // ---- firing and ending ----
 
 void FaultDriver::OnFireEvent(void* driver, std::uint64_t index) {
-  static_cast<FaultDriver*>(driver)->Fire(index);
+  auto* self = static_cast<FaultDriver*>(driver);
+  Fault& fault = self->faults_[index];
+  if (self->world_->now() >= self->quiet_until_) {
+    self->Fire(index);
+  } else if (fault.release_thread) {
+    fault.event = EventId();
+    fault.state = State::kArmed;
+    std::exchange(fault.release_thread, nullptr)();
+  } else {
+    self->ScheduleFire(index, self->quiet_until_);
+  }
 }
 
 void FaultDriver::OnEndEvent(void* driver, std::uint64_t index) {

@@ -67,6 +67,9 @@ class FaultDriver {
   void Withdraw(const std::vector<std::string>& ids);
   // From now on, no fault begins, and none ends unless it is withdrawn.
   void Freeze();
+  // Ends all active faults. Those that become due within `length` wait until
+  // then, or for the next occurrence of their trigger.
+  void BeginQuietPeriod(Nanos length);
   // Fires a fault that is not in the plan, at once; its trigger is ignored.
   void FireNow(FaultSpec fault);
   // True if a crash or pause that HealAllBut left in force keeps the node from
@@ -97,6 +100,10 @@ class FaultDriver {
   // later event. That may never happen if the run ends first.
   bool OnCall(Slice call, Slice file, NodeId node, Nanos at,
               std::function<void()> release);
+  // Like OnCall, for a send of an external service. It counts as "write",
+  // whatever its syscall is, and only for triggers that name this node.
+  bool OnExternalSend(Slice socket, NodeId node, Nanos at,
+                      std::function<void()> release);
   // Like OnCall, for a thread that will print `text`. Only stalls wait for it.
   bool OnOutput(Slice text, NodeId node, Nanos at,
                 std::function<void()> release);
@@ -192,6 +199,7 @@ class FaultDriver {
   ServiceClock service_clock_;
   bool started_ = false;
   bool healed_ = false;
+  Nanos quiet_until_ = 0;  // in the world's time
   std::uint64_t change_count_ = 0;
   // The last node that a fault targeted while it was the leader.
   NodeId last_targeted_leader_;

@@ -93,6 +93,8 @@ class FaultTarget {
   // True if the node runs the test, not the system under test. Only faults of
   // the network hit it.
   virtual bool IsDriver(NodeId) const { return false; }
+  // True for a driver that stands in for a service. Its sends trigger faults.
+  virtual bool IsExternal(NodeId) const { return false; }
 
   // The member that leads a raft config service; kNoNode if there is none.
   virtual NodeId ConfigLeader() const { return kNoNode; }

@@ -12,9 +12,9 @@
 //   sweep.html   a sweep with failures
 //   compare.html three designs, of which one loses writes
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { open } from './browser.js';
 
@@ -37,6 +37,10 @@ const noGuests = !existsSync(file('program')) && 'SKIPPED: programs need user na
 for (const name of ['sample', 'good', 'compare', 'skew', 'cycle', 'order', 'sweep', ...noGuests ? [] : ['program']]) {
   test(`${name}: fits every viewport width, with no network requests or script errors`, async () => {
     const page = await browser.show(file(name));
+    for (const width of [1, 40]) {  // too narrow for anything, but the page must go on
+      await page.setViewportSize({ width, height: 800 });
+      await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+    }
     for (const width of [390, 768, 1280, 1920]) {
       await page.setViewportSize({ width, height: 800 });
       await page.waitForTimeout(100);
@@ -56,6 +60,20 @@ for (const name of ['sample', 'good', 'compare', 'skew', 'cycle', 'order', 'swee
     await page.close();
   });
 }
+
+test('no source file imports itself through others, not even for a type', () => {
+  const files = globSync(join(import.meta.dirname, '../../../reports/viewer/src/**/*.{ts,tsx}'));
+  const imports = new Map(files.map((path) => [path.replace(/\.tsx?$/, ''),
+    [...readFileSync(path, 'utf8').matchAll(/from '(\.[^']+)'/g)].map(([, name]) => join(dirname(path), name))]));
+  assert.ok(imports.size > 20);
+  const visit = (path) => {
+    for (const next of imports.get(path.at(-1)) ?? []) {
+      assert.ok(!path.includes(next), [...path, next].join(' -> '));
+      visit([...path, next]);
+    }
+  };
+  for (const name of imports.keys()) visit([name]);
+});
 
 test('logs can be searched and filtered, and selected on the timeline', { skip: noGuests }, async () => {
   const page = await browser.show(file('program'));
@@ -81,6 +99,23 @@ test('logs can be searched and filtered, and selected on the timeline', { skip: 
   await page.getByLabel('only the visible time range').check();
   assert.ok(await shown('out').count() < all);
   assert.match(await page.locator('#curves h2').first().innerText(), /averaged over/);
+  await page.close();
+});
+
+test('every command can be copied', async () => {
+  for (const name of ['sample', 'compare', 'cycle', 'sweep']) {
+    const page = await browser.show(file(name));
+    const buttons = page.getByRole('button', { name: 'Copy' });
+    assert.equal(await buttons.count(), await page.locator('.repro code').count(), name);
+    await buttons.first().click();
+    await page.getByText('Copied').waitFor();
+    await page.close();
+  }
+});
+
+test('a run that passed says what was not checked', async () => {
+  const page = await browser.show(file('good'));
+  assert.match(await page.locator('.verdict').innerText(), /Not checked\W+\w/);
   await page.close();
 });
 
@@ -110,6 +145,80 @@ test('keyboard shortcuts select a step, zoom to it and reset the view', async ()
   assert.ok(Math.abs(await view() - home) < home / 100);
   await page.keyboard.press('Escape');
   assert.equal(await chosen.count(), 0);
+  await page.close();
+});
+
+// The visible time range in seconds, once the view has stopped moving.
+async function viewOf(page, act) {
+  await page.evaluate(() => history.replaceState(null, '', '#'));
+  await act();
+  await page.waitForURL(/t=/);
+  await page.waitForTimeout(600);
+  return new URL(page.url()).hash.match(/t=([\d.]+?)\.\.([\d.]+)/).slice(1).map(Number);
+}
+
+test('a hidden timeline does not freeze the page', async () => {
+  const page = await browser.show(file('sample'));
+  for (const hidden of [true, false]) {
+    await page.evaluate((hide) => { document.body.hidden = hide; }, hidden);
+    await page.evaluate(() => new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn))));
+  }
+  await page.locator('[data-step="0"]').click();
+  assert.equal(await page.locator('[data-step="0"]').getAttribute('aria-current'), 'true');
+  await page.close();
+});
+
+test('each step shows its moment, wherever the view was', async () => {
+  for (const name of ['sample', 'skew']) {
+    const page = await browser.show(file(name));
+    const { stories } = JSON.parse(await page.locator('#data').textContent());
+    for (const [at, { t }] of stories[0].steps.entries()) {
+      await viewOf(page, async () => { for (const key of '+++') await page.keyboard.press(key); });
+      const [from, to] = await viewOf(page, () => page.locator(`[data-step="${at}"]`).first().click());
+      assert.ok(from - 1e-4 <= t / 1e6 && t / 1e6 <= to + 1e-4, `${name}, step ${at} at ${t} µs: ${from}..${to}`);
+    }
+    await page.close();
+  }
+});
+
+test('evidence never moves the view to an empty range', async () => {
+  const page = await browser.show(file('good'));
+  for (const button of await page.locator('[data-evidence]').all()) {
+    const [, to] = await viewOf(page, () => button.click());
+    assert.ok(to > 0.001, await button.innerText());
+  }
+  await page.close();
+});
+
+test('a reload keeps the selected step', async () => {
+  const page = await browser.show(file('sample'));
+  for (const at of [0, 1, 2]) {
+    await viewOf(page, () => page.locator(`[data-step="${at}"]`).click());
+    await page.reload();
+    await page.locator(`[data-step="${at}"][aria-current]`).waitFor();
+  }
+  await page.close();
+});
+
+test('search finds what the page calls an operation, and Esc ends it', async () => {
+  const page = await browser.show(file('sample'));
+  await page.locator('[data-step="2"]').click();
+  const label = await page.locator('.info b').innerText();
+  for (const query of [label, 'write', 'read']) {
+    await page.getByLabel('Find operations').fill(query);
+    assert.match(await page.locator('.found').innerText(), /^[1-9][\d,]* found$/, query);
+  }
+  await page.keyboard.press('Escape');
+  await page.locator('.found:empty').waitFor({ state: 'attached' });
+  await page.close();
+});
+
+test('Space pauses after a click on Play', async () => {
+  const page = await browser.show(file('sample'));
+  await page.getByRole('button', { name: 'Play' }).first().click();
+  await page.locator('.playback').getByRole('button', { name: 'Pause' }).waitFor();
+  await page.keyboard.press(' ');
+  await page.locator('.playback').getByRole('button', { name: 'Play' }).waitFor();
   await page.close();
 });
 
@@ -217,7 +326,7 @@ test('the report is readable without JavaScript', async () => {
   for (const words of ['FAIL', 'Raft lost', 'wringer run', 'Client 2 reads.', 'n2 crashes', 'needs JavaScript']) {
     assert.ok(text.includes(words), words);
   }
-  assert.equal(await page.locator('#copy').isVisible(), false, 'a button that can do nothing');
+  assert.equal(await page.getByRole('button', { name: 'Copy' }).count(), 0, 'a button that can do nothing');
   await plain.close();
 });
 

@@ -87,7 +87,7 @@ foreach(
   workflow)
   wringer_cli_test(${name})
 endforeach()
-# verdicts_test.py reads tests/testdata/cases/guests and tests/testdata/sweeps, and
+# verdicts_test.py reads tests/testdata/cases/guests, tests/testdata/linux and tests/testdata/sweeps, and
 # triage_test.py reads tests/testdata/triage.
 # services_test.py reads tests/testdata/cases/services, and search_test.py reads
 # tests/testdata/search.

@@ -201,6 +201,17 @@ echo "<$(id -un) $(stat -c %U /data)>"; setpriv --reuid=0 id || echo "<stays app
             self.assertIn("</code/work main lib new conf /code: link node_modules src work /code/src: a conf main>", said)
         self.assertEqual(sorted(os.listdir(self.path("app"))), ["link", "src"])
 
+    def test_a_tag_selects_the_image_with_exactly_that_name(self):
+        files, manifest = {"base": self.base}, []
+        for number, tag in enumerate(("vendor/store:7", "store:7")):
+            files[f"layer{number}"] = tar_of({"which": f"<{tag}>\n"})
+            digests = ["sha256:" + hashlib.sha256(files[name]).hexdigest() for name in ("base", f"layer{number}")]
+            files[f"config{number}"] = json.dumps({"rootfs": {"diff_ids": digests}})
+            manifest.append({"Config": f"config{number}", "RepoTags": [tag], "Layers": ["base", f"layer{number}"]})
+        pathlib.Path(self.path("two.tar")).write_bytes(tar_of({**files, "manifest.json": json.dumps(manifest)}))
+        for asked, tag in ("store:7", "store:7"), ("docker.io/library/store:7", "store:7"), ("vendor/store:7", "vendor/store:7"):
+            self.assertIn(f"<{tag}>", self.output(guests("db", image="two.tar:" + asked, run="cat /which; " + IDLE)))
+
     def test_directory_can_be_used_as_an_image(self):
         with tarfile.open(fileobj=io.BytesIO(self.base)) as tar:
             tar.extractall(self.path("root"))

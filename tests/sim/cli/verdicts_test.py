@@ -34,6 +34,43 @@ class Cases(unittest.TestCase):
                 cases_test.Cases.judge(self, path)
 
 
+class Tcp(test_util.InScratch):
+    CONNECTS = """system = "programs"
+name = "A connect to a machine without power"
+seed = 1
+run = { length = "6s", settle = "1s" }
+network.unreachable = %s
+faults.timeline = [{ at = "100ms", do = "power-loss", node = "n1", for = "5500ms" }]
+[[guests]]
+nodes = ["n1"]
+run = "exec sleep 999"
+[[guests]]
+nodes = ["n2"]
+[[commands]]
+name = "connect"
+at = "500ms"
+node = "n2"
+run = "timeout 4 bash -c '< /dev/tcp/10.0.0.1/80' 2>&1; echo status $?"
+"""
+
+    def test_fuzzing_splits_messages_and_names_that_as_the_cause(self):
+        done = self.fuzz(str(data("linux/one-recv-per-message.toml")), "--seeds", "1..12", "--fail-fast", "--reruns", "60")
+        self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
+        self.assertRegex(done.stdout, r"(?s)a message is whole.*network\.split")
+
+    def test_a_server_that_reassembles_messages_gets_every_byte_in_order(self):
+        text = data("linux/one-recv-per-message.toml").read_text()
+        text = text.replace("peer.recv(65536)", 'b"".join(iter(lambda: peer.recv(65536), b""))')
+        text = text.replace("len(message) == 3000", "message == bytes(range(250)) * 12").replace('b"x" * 3000', "bytes(range(250)) * 12")
+        done = self.sweep(self.write("whole.toml", text), "--seeds", "1..3", "--set", "network.split=90%")
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_a_dead_machine_is_silent_or_unreachable(self):
+        for setting, result in ("true", "No route to host"), ("false", "status 124"):
+            done = test_util.wringer("run", self.write("s.toml", self.CONNECTS % setting), "--no-keep", "--log", "node")
+            self.assertIn(result, done.stdout + done.stderr)
+
+
 class DiskFaults(test_util.InScratch):
     """A disk fault waives only the halt of the process that it has hit. No client notices whether n2 is up."""
     SCENARIO = """system = "programs"

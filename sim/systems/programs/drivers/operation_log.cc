@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "engine/base/status_macros.h"
 #include "reports/history/json_values.h"
+#include "reports/history/json_writer.h"
 #include "sim/harness/workloads/outcome.h"
 #include "sim/harness/workloads/store.h"
 
@@ -81,6 +82,32 @@ absl::StatusOr<std::string> ResponseMembers(Slice op, const Json* value) {
   return absl::StrCat(R"(,"value":)", reports::JsonText(*value));
 }
 
+std::vector<Slice> BuiltInOps() {
+  std::vector<Slice> names = {"get", "put", "cas"};
+  for (const LoggedExchange& one : kLoggedExchanges) names.push_back(one.op);
+  return names;
+}
+
+std::string JsonString(Slice text) {
+  std::string json;
+  reports::JsonWriter(&json).String(text);
+  return json;
+}
+
+// The members of an invocation that are arguments, each followed by a comma.
+std::string ArgumentMembers(const Json& line) {
+  std::string members;
+  for (std::size_t i = 0; i < line.names.size(); ++i) {
+    const std::string& name = line.names[i];
+    if (name == "type" || name == "process" || name == "op" ||
+        name == "read_only")
+      continue;
+    absl::StrAppend(&members, JsonString(name), ":",
+                    reports::JsonText(line.items[i]), ",");
+  }
+  return members;
+}
+
 }  // namespace
 
 std::optional<Slice> FindLoggedOperation(Slice line) {
@@ -91,7 +118,7 @@ std::optional<Slice> FindLoggedOperation(Slice line) {
 }
 
 absl::Status OperationLog::Add(std::uint64_t source, Slice text,
-                               reports::Phase phase) {
+                               reports::Phase phase, Nanos now) {
   WR_ASSIGN_OR_RETURN(const Json line, reports::ParseJson(text));
   const auto [found, is_new] = clients_.try_emplace(
       {source, reports::CanonicalText(reports::Member(line, "process"))});
@@ -100,7 +127,15 @@ absl::Status OperationLog::Add(std::uint64_t source, Slice text,
     client.id = NodeId(kClientNodeBase + std::uint32_t(clients_.size()));
   }
   const Slice type = reports::TextMember(line, "type");
-  if (type == "invoke") return Invoke(&client, line, phase);
+  if (type == "invoke") {
+    WR_RETURN_IF_ERROR(Invoke(&client, line, phase));
+    client.last_record = records_.size();
+    records_.push_back({.invocation = absl::StrCat(
+                            R"("op":)", JsonString(client.pending->op), ",",
+                            ArgumentMembers(line), R"("call_ns":)", now, ","),
+                        .client = client.id.value() - kClientNodeBase});
+    return absl::OkStatus();
+  }
   if (type != "ok" && type != "fail" && type != "unknown") {
     return absl::InvalidArgumentError(
         R"("type" must be "invoke", "ok", "fail" or "unknown")");
@@ -110,7 +145,15 @@ absl::Status OperationLog::Add(std::uint64_t source, Slice text,
         "this \"process\" has no operation in flight");
   }
   const PendingCall call = *std::exchange(client.pending, std::nullopt);
-  if (type == "ok") return Succeed(call, line);
+  std::string& completion = records_[client.last_record].completion;
+  completion = absl::StrCat(R"("outcome":")", type, "\",");
+  if (type != "unknown")
+    absl::StrAppend(&completion, R"("return_ns":)", now, ",");
+  if (type == "ok") {
+    absl::StrAppend(&completion, R"("result":)",
+                    reports::JsonText(reports::Member(line, "value")), ",");
+    return Succeed(call, line);
+  }
   const Slice error = reports::TextMember(line, "error");
   Fail(call, type == "fail" ? NoEffect(error.empty() ? "failed" : error)
                             : UnknownEffect(error));
@@ -126,6 +169,23 @@ absl::Status OperationLog::Invoke(Client* client, const Json& line,
   }
   PendingCall call{std::string(reports::TextMember(line, "op")),
                    std::string(reports::TextMember(line, "key"))};
+  const std::vector<Slice> built_in = BuiltInOps();
+  call.is_application =
+      has_model_ || std::ranges::count(built_in, call.op) == 0;
+  std::string& first = call.is_application ? application_op_ : built_in_op_;
+  if (first.empty()) first = call.op;
+  if (!application_op_.empty() && !built_in_op_.empty()) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("the check of \"", built_in_op_, "\" cannot know what \"",
+                     application_op_, "\" does. Add a [model], or use only ",
+                     absl::StrJoin(built_in, ", ")));
+  }
+  if (call.is_application) {
+    WR_ASSIGN_OR_RETURN(call.index,
+                        InvokeApplication(client->id, call.op, line, phase));
+    client->pending = std::move(call);
+    return absl::OkStatus();
+  }
   const Json::Type key_type = reports::Member(line, "key").type;
   if (key_type != Json::Type::kString && key_type != Json::Type::kNull) {
     return MissingMemberError(call.op, "key", "a string");
@@ -150,12 +210,6 @@ std::string OperationLog::RecordedValue(const std::string& key,
 absl::StatusOr<std::size_t> OperationLog::InvokeOnRegister(
     NodeId client, Slice op, const std::string& key, const Json& line) {
   using reports::OpKind;
-  if (op != "get" && op != "put" && op != "cas") {
-    std::vector<Slice> known = {"get", "put", "cas"};
-    for (const LoggedExchange& one : kLoggedExchanges) known.push_back(one.op);
-    return absl::InvalidArgumentError(absl::StrCat(
-        "unknown \"op\": \"", op, "\". Use ", absl::StrJoin(known, ", ")));
-  }
   if (key.empty()) return MissingMemberError(op, "key", "a string");
   if (op == "get") return call_recorder_.Begin(client, OpKind::kGet, key);
   const Json& value = reports::Member(line, "value");
@@ -211,9 +265,47 @@ absl::StatusOr<std::size_t> OperationLog::InvokeExchange(NodeId client,
                                                .request = request + "}"});
 }
 
+absl::StatusOr<std::size_t> OperationLog::InvokeApplication(
+    NodeId client, Slice op, const Json& line, reports::Phase phase) {
+  if (op.empty()) return MissingMemberError("invoke", "op", "a name");
+  const Json& read_only = reports::Member(line, "read_only");
+  if (read_only.type != Json::Type::kNull &&
+      read_only.type != Json::Type::kBool) {
+    return MissingMemberError(op, "read_only", "true or false");
+  }
+  for (const Slice name : {"result", "outcome", "call_ns", "return_ns"}) {
+    if (line.Find(name) == nullptr) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "Wringer uses the name \"", name, "\", so rename this argument"));
+  }
+  std::string request =
+      absl::StrCat(R"({"type":)", JsonString(op), ",", ArgumentMembers(line));
+  request.back() = '}';
+  return call_recorder_.BeginExchange(
+      client,
+      {.type = DataType::kApplication,
+       .kind = read_only.boolean ? ExchangeKind::kRead : ExchangeKind::kWrite,
+       .phase = phase,
+       .request = std::move(request)});
+}
+
+std::string OperationLog::AsJsonLines() const {
+  std::string text;
+  for (const Record& record : records_) {
+    absl::StrAppend(&text, "{", record.invocation, record.completion,
+                    R"("process":)", record.client, "}\n");
+  }
+  return text;
+}
+
 absl::Status OperationLog::Succeed(const PendingCall& call, const Json& line) {
   const Json* const value = line.Find("value");
-  if (const LoggedExchange* const form = FindLoggedExchange(call.op)) {
+  if (call.is_application) {
+    call_recorder_.EndExchange(
+        call.index, kNoNode,
+        absl::StrCat(R"({"type":"ok","value":)",
+                     reports::JsonText(reports::Member(line, "value")), "}"));
+  } else if (const LoggedExchange* const form = FindLoggedExchange(call.op)) {
     WR_ASSIGN_OR_RETURN(const std::string members,
                         ResponseMembers(call.op, value));
     call_recorder_.EndExchange(
@@ -237,7 +329,7 @@ absl::Status OperationLog::Succeed(const PendingCall& call, const Json& line) {
 }
 
 void OperationLog::Fail(const PendingCall& call, const absl::Status& error) {
-  if (FindLoggedExchange(call.op) != nullptr) {
+  if (call.is_application || FindLoggedExchange(call.op) != nullptr) {
     call_recorder_.EndExchange(call.index, kNoNode, error);
   } else if (HadNoEffect(error)) {
     call_recorder_.EndAsFailed(reports::OpIndex(call.index), kNoNode,

@@ -26,13 +26,20 @@ std::optional<Slice> FindLoggedOperation(Slice line);
 
 class OperationLog {
  public:
-  // `calls` must outlive this object, and have no other clients.
-  explicit OperationLog(CallRecorder* calls) : call_recorder_(*calls) {}
+  // `calls` must outlive this object, and have no other clients. With
+  // `has_model`, even the names of built-in operations are the application's.
+  explicit OperationLog(CallRecorder* calls, bool has_model = false)
+      : call_recorder_(*calls), has_model_(has_model) {}
 
   // Records an invocation or a completion. Equal values of "process" are the
   // same client only if they have the same `source`. Fails if `text` breaks the
   // format.
-  absl::Status Add(std::uint64_t source, Slice text, reports::Phase phase);
+  absl::Status Add(std::uint64_t source, Slice text, reports::Phase phase,
+                   Nanos now = 0);
+
+  // One JSON object for each operation so far, in the order of the calls, with
+  // the values that the program has logged.
+  std::string AsJsonLines() const;
 
   // True if registers were written, but none was read afterwards.
   bool HasUnreadWrites() const {
@@ -44,10 +51,18 @@ class OperationLog {
     std::string op;
     std::string key;
     std::size_t index = 0;  // of an operation or of an exchange
+    bool is_application = false;
   };
   struct Client {
     NodeId id{};
     std::optional<PendingCall> pending{};
+    std::size_t last_record = 0;
+  };
+  // JSON members, each followed by a comma.
+  struct Record {
+    std::string invocation;
+    std::string completion = R"("outcome":"unknown",)";
+    std::uint32_t client = 0;
   };
 
   absl::Status Invoke(Client* client, const reports::Json& line,
@@ -59,6 +74,9 @@ class OperationLog {
                                              const std::string& key,
                                              const reports::Json& line,
                                              reports::Phase phase);
+  absl::StatusOr<std::size_t> InvokeApplication(NodeId client, Slice op,
+                                                const reports::Json& line,
+                                                reports::Phase phase);
   absl::Status Succeed(const PendingCall& call, const reports::Json& line);
   void Fail(const PendingCall& call, const absl::Status& error);
   // The name that CallRecorder has for a value of a register.
@@ -66,6 +84,11 @@ class OperationLog {
                             const reports::Json& value) const;
 
   CallRecorder& call_recorder_;
+  const bool has_model_;
+  std::vector<Record> records_;
+  // The first operation of each of these kinds.
+  std::string built_in_op_;
+  std::string application_op_;
   std::map<std::pair<std::uint64_t, std::string>, Client> clients_;
   std::map<std::pair<std::string, std::string>, std::string> recorded_values_;
   std::set<std::pair<reports::DataType, std::int64_t>> elements_;

@@ -30,9 +30,11 @@ void CheckRoles(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
         (!group.run.empty() || group.entrypoint || group.command)) {
       diagnostics->Error(path + ".role", "a driver runs only [[commands]]",
                          "move the command there, or remove `role`");
-    } else if (role == NodeRole::kJob && group.run.empty() &&
-               group.image.empty()) {
-      diagnostics->Error(path, "this job has no program",
+    } else if ((role == NodeRole::kJob || role == NodeRole::kExternal) &&
+               group.run.empty() && group.image.empty()) {
+      diagnostics->Error(path,
+                         role == NodeRole::kJob ? "this job has no program"
+                                                : "this service has no program",
                          "add run = \"COMMAND\"");
     } else if (role == NodeRole::kJob &&
                (group.restart == RestartPolicy::kAlways ||
@@ -290,6 +292,29 @@ void CheckCommands(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   }
 }
 
+void CheckUsesOfLoggedOperations(const Scenario& scenario,
+                                 DiagnosticsByPath* diagnostics) {
+  const ProgramsSpec& spec = ProgramsSpecOf(scenario);
+  const auto refuse_client = [&](const std::string& path) {
+    if (!spec.client) return;
+    diagnostics->Error(path,
+                       "this needs logged operations, which cannot share a "
+                       "history with [client]",
+                       "remove [client], and log the operations in a driver");
+  };
+  for (std::size_t i = 0; i < spec.commands.size(); ++i) {
+    if (UsesPlaceholder(spec.commands[i].run, kHistoryPlaceholder))
+      refuse_client(absl::StrCat("commands.", i, ".run"));
+  }
+  if (!spec.model) return;
+  refuse_client("model");
+  if (!spec.model->node.empty() && !IsServer(scenario, spec.model->node)) {
+    diagnostics->Error("model.node",
+                       absl::StrCat("unknown node \"", spec.model->node, "\""),
+                       "use a node from [[guests]]");
+  }
+}
+
 void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   if (!ProgramsSpecOf(scenario).client) return;
   const GuestClientSpec& client = *ProgramsSpecOf(scenario).client;
@@ -333,6 +358,7 @@ void CheckClient(const Scenario& scenario, DiagnosticsByPath* diagnostics) {
   for (const GuestSpec& group : ProgramsSpecOf(scenario).guests) {
     for (const std::string& name : group.nodes) {
       if (RoleOf(group) == NodeRole::kServer ||
+          RoleOf(group) == NodeRole::kExternal ||
           !absl::c_linear_search(client.nodes, name)) {
         continue;
       }
@@ -506,20 +532,22 @@ Slice WhyInvalidHostName(Slice name) {
 }
 
 std::vector<CrossCheck> ProgramsChecks() {
-  return {{CheckGuests, {"guests"}},
-          {CheckRoles, {"guests"}},
-          {CheckDependencies, {"guests"}},
-          {CheckStopSignals, {"guests"}},
-          {CheckHealthChecks, {"guests"}},
-          {CheckImages, {"guests", "bundle"}},
-          {CheckSparedKinds, {"guests"}},
-          {CheckStartDate, {"start_date"}},
-          {CheckOptions, {"options"}},
-          {CheckFiles, {"files"}},
-          {CheckCommands, {"commands", "guests", "options", "run"}},
-          {CheckClient, {"client", "guests"}},
-          {CheckLoad, {"client", "workload"}},
-          {CheckFaultsOfGuests, {"guests", "faults"}}};
+  return {
+      {CheckGuests, {"guests"}},
+      {CheckRoles, {"guests"}},
+      {CheckDependencies, {"guests"}},
+      {CheckStopSignals, {"guests"}},
+      {CheckHealthChecks, {"guests"}},
+      {CheckImages, {"guests", "bundle"}},
+      {CheckSparedKinds, {"guests"}},
+      {CheckStartDate, {"start_date"}},
+      {CheckOptions, {"options"}},
+      {CheckFiles, {"files"}},
+      {CheckCommands, {"commands", "guests", "options", "run"}},
+      {CheckUsesOfLoggedOperations, {"client", "commands", "guests", "model"}},
+      {CheckClient, {"client", "guests"}},
+      {CheckLoad, {"client", "workload"}},
+      {CheckFaultsOfGuests, {"guests", "faults"}}};
 }
 
 }  // namespace wringer::sim

@@ -10,11 +10,14 @@
 
 namespace wringer::settings {
 
-WR_ENUM_NAMES(sim::NodeRole, kDriver, "role",
+WR_ENUM_NAMES(sim::NodeRole, kExternal, "role",
               {"server",
                "runs its program continuously, and is subject to all faults"},
               {"job", "runs its program once at boot, like a migration"},
-              {"driver", "runs only [[commands]]"})
+              {"driver", "runs only [[commands]]"},
+              {"external",
+               "stands in for another party's service: it never crashes, but "
+               "may be slow or unreachable, or lose a response"})
 WR_ENUM_NAMES(sim::RestartPolicy, kAlways, "restart policy",
               {"no", "an exit fails the run"},
               {"on-failure", "after an exit code other than 0"},
@@ -171,7 +174,7 @@ const Table& GuestTable() {
        Value<OptionalCodec<ChoiceCodec<NodeRole>>, &S::role>(
            "role",
            "role of the nodes (default: server if they have a program, "
-           "otherwise driver). Jobs and drivers get only network faults",
+           "otherwise driver). All but servers get only network faults",
            "\"driver\""),
        Value<OptionalTextCodec, &S::image>(
            "image",
@@ -253,7 +256,7 @@ const Table& CommandTable() {
        Value<BlockTextCodec, &S::run>(
            "run",
            "shell command; each test in {reports}/*.xml is checked as a "
-           "property"),
+           "property; {history} is a file with the logged operations"),
        Value<Count32, &S::copies>(
            "copies",
            "number of concurrent copies, during the load only; {copy} is the "
@@ -302,6 +305,21 @@ const Table& ClientTable() {
        Value<StringListCodec, &S::folders>(
            "folders",
            "command: additional host directories to mount read-only")});
+  return kTable;
+}
+
+const Table& ModelTable() {
+  using S = ModelSpec;
+  static const Table kTable = Section<S>(
+      "A program that says what each logged operation must return. After the "
+      "final checks, the operations must be linearizable with it.",
+      {Value<BlockTextCodec, &S::run>("run",
+                                      "shell command that starts the model",
+                                      "\"python3 /files/model.py\"")
+           .Required(),
+       Value<OptionalTextCodec, &S::node>(
+           "node", "where it runs; unset: the first driver, or else node",
+           "\"test\"")});
   return kTable;
 }
 
@@ -385,7 +403,8 @@ const Table& ProgramsTable() {
                                        "files for the programs"),
          Rows<kOwn, kAs<S>, &S::commands>("commands", CommandTable,
                                           "operator and test driver commands"),
-         SubTable<kOwn, kAs<S>, &S::client>("client", ClientTable)});
+         SubTable<kOwn, kAs<S>, &S::client>("client", ClientTable),
+         SubTable<kOwn, kAs<S>, &S::model>("model", ModelTable)});
     fields.insert(place("capsule"),
                   {*CommonTable().Find("matrix"),
                    SubTable<kOwn, kAs<S>, &S::bundle>("bundle", BundleTable),

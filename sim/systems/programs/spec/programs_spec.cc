@@ -118,6 +118,11 @@ bool CanBeMountPoint(Slice path) {
   return !path.empty() && path != "/";
 }
 
+bool UsesPlaceholder(Slice command, Slice placeholder) {
+  return absl::StrContains(absl::StrReplaceAll(command, {{"${", ""}}),
+                           placeholder);
+}
+
 NodeRole RoleOf(const GuestSpec& group) {
   return group.role.value_or(group.run.empty() && group.image.empty()
                                  ? NodeRole::kDriver

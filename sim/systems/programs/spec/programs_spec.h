@@ -43,7 +43,7 @@ struct ReadySpec {
   bool operator==(const ReadySpec&) const = default;
 };
 
-enum class NodeRole : std::uint8_t { kServer, kJob, kDriver };
+enum class NodeRole : std::uint8_t { kServer, kJob, kDriver, kExternal };
 enum class RestartPolicy : std::uint8_t { kNo, kOnFailure, kAlways };
 
 struct GuestSpec {
@@ -130,6 +130,12 @@ struct GuestClientSpec {
   bool operator==(const GuestClientSpec&) const = default;
 };
 
+struct ModelSpec {
+  std::string run;
+  std::string node;  // empty: the first driver, or else the first node
+  bool operator==(const ModelSpec&) const = default;
+};
+
 struct BundleSpec {
   std::string here;       // the directory in which the bundle was made
   std::string directory;  // where it is unpacked
@@ -145,6 +151,7 @@ struct ProgramsSpec {
   std::vector<GuestSpec> guests;
   std::vector<CommandSpec> commands;
   std::optional<GuestClientSpec> client;
+  std::optional<ModelSpec> model;
   std::optional<BundleSpec> bundle;
   bool operator==(const ProgramsSpec&) const = default;
 };
@@ -161,6 +168,11 @@ inline std::string StartDateOf(const Scenario& scenario) {
 
 // In a command, this stands for the directory of its JUnit files.
 inline constexpr char kReportsPlaceholder[] = "{reports}";
+
+// In a command, this stands for a file with the logged operations so far.
+inline constexpr char kHistoryPlaceholder[] = "{history}";
+// True if the shell command has it, other than after a dollar sign.
+bool UsesPlaceholder(Slice command, Slice placeholder);
 
 // Without the key `role`, a group that runs no program of its own is a driver.
 NodeRole RoleOf(const GuestSpec& group);

@@ -173,8 +173,8 @@ TEST_F(OperationLogTest, ReportsErrorsInMalformedLogLines) {
   };
   std::uint64_t source = 0;
   for (const Mistake& mistake : std::vector<Mistake>{
-           {R"("op":"push")", "", "unknown \"op\""},
            {R"("op":"put","value":1)", "", "requires \"key\""},
+           {R"("op":"push")", "", "Add a [model]"},
            {R"("op":"put","key":"k")", "", "anything but null"},
            {R"("op":"cas","key":"k","value":1)", "", "requires \"expected\""},
            {R"("op":"get","key":7)", "", "a string"},
