@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "reports/check/check_result.h"
-#include "reports/models/model_verdict.h"
+#include "reports/history/model_verdict.h"
 #include "reports/transactions/levels.h"
 
 namespace wringer::reports {

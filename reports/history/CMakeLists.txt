@@ -20,6 +20,7 @@ wringer_library(
     unpack.cc
     utf8.cc
   HEADERS
+    model_verdict.h
     import.h
     jsonl.h
     slice.h

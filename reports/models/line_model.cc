@@ -93,7 +93,7 @@ class LineModel final : public UserModel {
   StateId Intern(const Json& state) {
     const std::string text = CanonicalText(state);
     const std::size_t before = states_.size();
-    const auto id = StateId(states_.Intern(text));
+    const StateId id = states_.Intern(text);
     if (states_.size() > before) bytes_ += text.size();
     return id;
   }

@@ -14,7 +14,7 @@
 #include "reports/check/search/model.h"
 #include "reports/history/history.h"
 #include "reports/history/json_reader.h"
-#include "reports/models/model_verdict.h"
+#include "reports/history/model_verdict.h"
 
 namespace wringer::reports {
 

@@ -282,12 +282,15 @@ std::string MissingWriteReason(const ReportWriteCopy& copy,
                                     : "had never synced the write to its disk";
   }
   if (copy.loss_reason.empty() || copy.to_ns > at_ns) return "";
+  // A fault may also have damaged the disk while the node was down.
+  if (copy.loss_reason == "lost")
+    return "came back without the write after it stopped at " +
+           TimestampText(copy.to_ns);
   return absl::StrCat(
       "had lost the write at ", TimestampText(copy.to_ns),
       copy.loss_reason == "discarded"  ? ", when other log entries replaced it"
       : copy.loss_reason == "replaced" ? ", when a snapshot replaced it"
-      : copy.loss_reason == "erased"   ? ", with its disk"
-                                       : ", in a crash");
+                                       : ", with its disk");
 }
 
 // The index of the node that acknowledged the story's write, or kNoIndex.

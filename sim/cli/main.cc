@@ -174,8 +174,8 @@ void AddFuzz(CommandLine* line) {
     option->group("One run, with --seed");
     if (option != seed) option->needs(seed);
   }
-  constexpr Slice kOfBoth[] = {"--help",   "scenarios", "--set",
-                               "--mutant", "--html",    "--reruns"};
+  constexpr Slice kOfBoth[] = {"--help", "scenarios", "--set", "--mutant",
+                               "--html", "--reruns",  "--jobs"};
   for (CLI::Option* option : of_campaigns) {
     if (!absl::c_linear_search(kOfBoth, option->get_name()))
       option->excludes(seed);

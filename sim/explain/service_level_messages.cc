@@ -9,11 +9,18 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "engine/base/counted.h"
+#include "engine/settings/units.h"
 #include "reports/report/format_numbers.h"
 #include "sim/harness/system/system.h"
 
 namespace wringer::sim {
 namespace {
+
+// Exact, if rounding would make it look equal to the limit that it exceeds.
+std::string DurationBeside(Nanos measured, Slice limit, bool exceeds) {
+  const std::string text = ShortDuration(measured);
+  return exceeds && text == limit ? settings::DurationText(measured) : text;
+}
 
 using reports::LineSign;
 using reports::ShortDuration;
@@ -102,10 +109,10 @@ std::string OutageLimitText(const JudgedRun& run, bool reads, bool held) {
                         " during the load   (limit ", limit, ")");
   }
   const Streams streams(run.result);
-  return absl::StrCat(ShortDuration(time.length()), " without ",
-                      streams.NameOf(streams.all()[outage.stream]), ", from ",
-                      ShortDuration(time.from_ns), ", exceeds the limit of ",
-                      limit);
+  return absl::StrCat(DurationBeside(time.length(), limit, /*exceeds=*/true),
+                      " without ", streams.NameOf(streams.all()[outage.stream]),
+                      ", from ", ShortDuration(time.from_ns),
+                      ", exceeds the limit of ", limit);
 }
 
 std::string ThroughputText(const JudgedRun& run, bool held) {
@@ -149,7 +156,8 @@ std::string LatencyText(const JudgedRun& run) {
     if (!limit) return;
     const bool over = measured > *limit;
     absl::StrAppend(&text, text.empty() ? "" : ", ", name,
-                    over ? " latency " : " ", ShortDuration(measured),
+                    over ? " latency " : " ",
+                    DurationBeside(measured, ShortDuration(*limit), over),
                     over ? " exceeds the limit of " : " (limit ",
                     ShortDuration(*limit), over ? "" : ")");
   };

@@ -67,7 +67,9 @@ std::string MissedStepText(const JudgedRun& run, const FaultSpec& step) {
 
 std::string FailedLoadText(const RunResult& result) {
   const std::uint64_t called = CountLoad(result).called();
-  if (called == 0) return "no client made a request during the load";
+  if (called == 0)
+    return "no client made a request during the load, and no assertion was "
+           "reached";
   return absl::StrCat("0 of ", reports::CountText(called),
                       called == 1 ? " operation" : " operations",
                       " succeeded during the load");

@@ -35,7 +35,6 @@ wringer_library(
   DEPS
     engine_base
     reports_history
-    reports_models
     reports_stats
     sim_core
     sim_disk

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "sim/harness/logs/log_summary.h"
 
 namespace wringer::sim {
 
@@ -33,10 +34,14 @@ std::optional<Assertion> FindAssertion(Slice line) {
 
 void Assertions::Check(const Assertion& assertion, NodeId node) {
   StringMap<Invariant>& by_name = invariants_[assertion.rule];
-  auto known = by_name.find(assertion.name);
+  // All exceptions have one name, so their messages tell them apart.
+  const std::string message =
+      assertion.rule == Rule::kNoException ? LogTemplate(assertion.detail) : "";
+  const Slice key = message.empty() ? assertion.name : message;
+  auto known = by_name.find(key);
   if (known == by_name.end()) {
-    const std::string key(assertion.name);
-    known = by_name.emplace(key, Invariant{assertion.rule, key}).first;
+    const Invariant added{assertion.rule, std::string(assertion.name)};
+    known = by_name.emplace(key, added).first;
   }
   Invariant& invariant = known->second;
   invariant.times_held += assertion.holds;

@@ -19,7 +19,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/run_context.h"
 #include "reports/history/history.h"
-#include "reports/models/model_verdict.h"
+#include "reports/history/model_verdict.h"
 #include "sim/harness/halt.h"
 #include "sim/harness/invariant.h"
 #include "sim/harness/liveness_facts.h"

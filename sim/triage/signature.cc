@@ -1,6 +1,7 @@
 #include "sim/triage/signature.h"
 
 #include <algorithm>
+#include <csignal>
 #include <functional>
 
 #include "absl/algorithm/container.h"
@@ -144,6 +145,13 @@ Slice WorkerCrashMessage(const JobResult& result) {
   return {};
 }
 
+// An abort is deliberate, so the last line explains it: "Assertion `a' failed".
+Slice LastWordsOfAbort(const JobResult& result) {
+  if (result.signal != SIGABRT) return {};
+  const Slice output = absl::StripTrailingAsciiWhitespace(result.output);
+  return output.substr(output.rfind('\n') + 1);
+}
+
 // The part of a worker's last words that all runs with the same bug share: for
 // a failed check its file and condition.
 //   "engine/wal/writer.cc:88: check failed: a <= b: 7 > 5 at n2"
@@ -178,6 +186,10 @@ Signature SignatureOf(const Violation& violation) {
     AddCheckFields(*found, &signature);
   } else if (const Invariant* const assertion = violation.Get<Invariant>()) {
     signature.name = assertion->name;
+    if (violation.rule == Rule::kNoException && assertion->failure)
+      signature.log = UnlessEmpty(CrashTemplate(assertion->failure->detail));
+  } else if (!violation.limit.empty()) {
+    signature.name = violation.limit;
   } else if (const Mark* const mark = violation.Get<Mark>()) {
     signature.name = std::string(Info(*mark).name);
   }
@@ -206,6 +218,12 @@ Signature SignatureOf(const JobResult& death) {
     signature.log = reports::PrintableText(CrashSignatureText(cause));
   } else if (death.signal != 0) {
     signature.signal = absl::StrCat(death.signal);
+    // The line begins with the paths of the program and of its source.
+    const Slice words = LastWordsOfAbort(death);
+    const Slice place = SourceLocation(words);
+    const std::string pattern =
+        LogTemplate(place.empty() ? words : words.substr(words.find(place)));
+    signature.log = UnlessEmpty(reports::PrintableText(pattern));
   } else {
     signature.exit = std::uint32_t(death.exit_code);
   }
@@ -229,7 +247,9 @@ Signature ExactPattern(Signature signature) {
     if (!*field) field->emplace();
   };
   if (signature.rule == kLostAckId) state(&signature.fate);
-  if (signature.rule.starts_with("liveness/")) state(&signature.log);
+  if (signature.rule.starts_with("liveness/") ||
+      signature.rule == Info(Rule::kNoException).id)
+    state(&signature.log);
   if (signature.signal) state(&signature.stack);
   return signature;
 }
@@ -343,6 +363,8 @@ std::string WorkerFailureText(const JobResult& death) {
   if (death.outcome != JobOutcome::kHung) {
     const Slice cause = WorkerCrashMessage(death);
     if (!cause.empty()) return std::string(cause);
+    if (const Slice words = LastWordsOfAbort(death); !words.empty())
+      return "aborted: " + reports::PrintableText(words);
     return death.signal != 0
                ? absl::StrCat("died of signal ", death.signal)
                : absl::StrCat("exited unexpectedly with ", death.exit_code);

@@ -11,6 +11,8 @@
 //   outage                the first line that a node printed since its last
 //                         start, and that none printed before the first fault
 //   assertion, workload   its name
+//   exception             its message
+//   latency               the name of the limit, such as "p99"
 #ifndef WR_SIM_TRIAGE_SIGNATURE_H_
 #define WR_SIM_TRIAGE_SIGNATURE_H_
 

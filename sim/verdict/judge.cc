@@ -184,7 +184,8 @@ class RunJudge {
     if (!scenario_.regression) return true;
     const Slice id = scenario_.regression->violation;
     return !FindRule(RuleKind::kOracle, absl::StripPrefix(id, "safety/")) &&
-           !absl::StartsWith(id, "liveness/");
+           !absl::StartsWith(id, "liveness/") &&
+           !absl::StartsWith(id, "engine/");
   }
 
   const Scenario& scenario_;

@@ -57,7 +57,8 @@ auto DeduplicationKey(const Violation& violation) {
   const LostValue* const lost = violation.lost_value();
   return std::tuple(found != nullptr ? Slice(found->workload_check) : Slice(),
                     found != nullptr ? found->origin : std::nullopt,
-                    lost != nullptr ? FateName(lost->fate) : Slice());
+                    lost != nullptr ? FateName(lost->fate) : Slice(),
+                    Slice(violation.limit));
 }
 
 class ViolationList {
@@ -88,13 +89,29 @@ class ViolationList {
       Locate(&violation);
       if (IsAboutOutage(result.rule))
         violation.output = OutputSinceLastStart(result_);
-      Add(std::move(violation));
+      if (result.rule == Rule::kExpectLatency) {
+        AddMissedLatencyLimits(std::move(violation));
+      } else {
+        Add(std::move(violation));
+      }
     }
     absl::c_stable_partition(verdict_.violations,
                              [](const Violation& one) { return !one.waived; });
   }
 
  private:
+  void AddMissedLatencyLimits(Violation violation) {
+    const ServiceLevel& level = verdict_.service_level;
+    const LatencySpec& spec = expect_.latency;
+    for (const auto& [name, measured, limit] :
+         {std::tuple("p50", level.p50, spec.p50),
+          std::tuple("p99", level.p99, spec.p99),
+          std::tuple("max", level.max_latency, spec.max)}) {
+      violation.limit = name;
+      if (limit && measured > *limit) Add(violation);
+    }
+  }
+
   // True if the scenario says that this violation may appear.
   bool IsNamed(const std::string& id) const {
     return expect_.violation == id || absl::c_linear_search(expect_.also, id);

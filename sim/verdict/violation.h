@@ -110,6 +110,7 @@ struct Violation : RuleResult {
   NodeId node{};  // the node to blame; kNoNode if there is none
   // For an outage: the output of all servers, in the order of first appearance.
   std::vector<PrintedLine> output{};
+  std::string limit{};  // if the rule has several: "p99"
 
   // Null unless a checker has found an anomaly.
   const reports::Finding* anomaly() const {

@@ -18,7 +18,7 @@ wringer_test(
        reports_transactions)
 wringer_test(
   reports_exchanges_test
-  SOURCES exchanges_test.cc
+  SOURCES exchanges_test.cc user_model_test.cc
   DEPS reports_exchanges)
 wringer_test(
   reports_property_test

@@ -280,6 +280,24 @@ TEST(WorkloadChecks, OnlyAnAtLeastOnceQueueMayRepeatAnElement) {
   EXPECT_EQ(calls.Verdict(), "duplicate-apply");
 }
 
+TEST(WorkloadChecks, AnOrderedQueueDeliversTheOldestElementFirst) {
+  const auto verdict = [](std::initializer_list<Slice> elements, bool once) {
+    CallSequence calls = Drained(elements);
+    calls.history.requirements().queue_order = true;
+    calls.history.requirements().fresh_reads = once;
+    return calls.Verdict();
+  };
+  EXPECT_EQ(verdict({"1", "2", "3"}, true), "holds");
+  EXPECT_EQ(verdict({"2", "1"}, true), "queue-order");
+  EXPECT_EQ(verdict({"2", "1"}, false), "queue-order");
+  EXPECT_EQ(verdict({"1", "3", "2"}, true), "queue-order");
+  EXPECT_EQ(verdict({"1", "null", "2"}, true), "queue-order");
+  EXPECT_EQ(verdict({"1", "null", "2"}, false), "holds");
+  // The dequeue without a response may have been the first delivery of 1.
+  EXPECT_EQ(verdict({"", "2", "1"}, false), "holds");
+  EXPECT_EQ(verdict({"", "2", "1"}, true), "queue-order");
+}
+
 TEST(WorkloadChecks, AQueueThatWasNotDrainedIsInconclusive) {
   EXPECT_EQ(CallSequence(DataType::kQueue)
                 .Ask("enqueue", "'element':1", kAck)

@@ -217,6 +217,7 @@ absl::Status SqliteEngine::Consume(WriteBatch* batch, SequenceNumber seq,
         CommitBatch(seq, /*synced=*/durability == Durability::kDurable));
   }
   last_sequence_ = seq;
+  written_at_last_batch_ = vfs_.stats().bytes_written;
   return absl::OkStatus();
 }
 
@@ -396,8 +397,8 @@ absl::Status SqliteEngine::ReadFrom(
 // even if its changes are small.
 bool SqliteEngine::HasWork() const {
   const bool long_log = options_.sqlite.journal_mode == JournalMode::kWal &&
-                        vfs_.stats().bytes_written - written_at_checkpoint_ >=
-                            options_.checkpoint_bytes;
+                        written_at_last_batch_ >=
+                            written_at_checkpoint_ + options_.checkpoint_bytes;
   return long_log || bytes_since_checkpoint_ >= options_.checkpoint_bytes;
 }
 

@@ -167,6 +167,8 @@ class SqliteEngine final : public StorageEngine {
   bool staging_table_ready_ = false;
   std::uint64_t bytes_since_checkpoint_ = 0;
   std::uint64_t written_at_checkpoint_ = 0;  // VFS total at the last checkpoint
+  // A read may commit batches too, but only a write can make work due.
+  std::uint64_t written_at_last_batch_ = 0;
   std::uint64_t checkpoints_ = 0;
   std::uint64_t verify_offset_ = 0;  // where the next Verify begins
   std::size_t verify_page_size_ = 0;

@@ -12,6 +12,7 @@
 #include "engine/base/counted.h"
 #include "reports/history/describe.h"
 #include "reports/transactions/levels.h"
+#include "sim/explain/leak_messages.h"
 #include "sim/explain/report/program.h"
 #include "sim/explain/verdict_messages.h"
 #include "sim/harness/system/system.h"
@@ -163,6 +164,7 @@ std::string HeadlineOfViolation(const JudgedRun& run,
     return absl::StrCat(DesignName(run.scenario), " did not serve the key \"",
                         request->key, "\" at the end of the run");
   }
+  if (const Leak* const leak = violation.Get<Leak>()) return LeakText(*leak);
   const Slice broken = Info(violation.rule).violation_headline;
   const bool had_fault =
       std::ranges::any_of(run.result.ledger.entries(), &LedgerEntry::fired);

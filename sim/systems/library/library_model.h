@@ -7,7 +7,7 @@
 #include "absl/status/statusor.h"
 #include "engine/base/slice.h"
 #include "reports/history/history.h"
-#include "reports/models/model_verdict.h"
+#include "reports/history/model_verdict.h"
 #include "sim/systems/library/model.h"
 
 namespace wringer::sim {

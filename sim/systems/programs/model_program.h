@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "reports/models/model_verdict.h"
+#include "reports/history/model_verdict.h"
 #include "sim/harness/black_box/black_box.h"
 #include "sim/linux/deployment/node_output.h"
 #include "sim/linux/guests.h"

@@ -82,6 +82,7 @@ foreach(
   kill
   labs
   tools
+  gates
   shrink
   verify
   workflow)
@@ -95,6 +96,8 @@ foreach(name programs program_guides services images isolation collections searc
   wringer_cli_test(${name} NEEDS_GUESTS)
 endforeach()
 
+# It reads tests/testdata/applications.
+wringer_cli_test(applications NEEDS_GUESTS)
 # It reads tests/testdata/known.
 wringer_cli_test(known_programs NEEDS_GUESTS)
 wringer_cli_test(endings NEEDS_GUESTS)

@@ -126,7 +126,7 @@ workload.keys.count = 200
 wal.sync = "none"
 faults.timeline = [{ at = "2s", do = "power-loss", node = "all", keep = "0%", for = "100ms" }]
 """)
-        self.assertIn("had lost the write at 2.000 s, in a crash", data_of(page)["why"])
+        self.assertIn("came back without the write after it stopped at 2.000 s", data_of(page)["why"])
 
     def test_report_does_not_cite_a_later_event_as_the_cause(self):
         data = data_of(page_of(

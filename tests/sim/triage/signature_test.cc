@@ -174,6 +174,31 @@ JobResult DeathWith(const std::string& output, int signal = 6) {
   return death;
 }
 
+TEST(FailureSignature, ExceptionsDifferByTheirMessagesWithoutNumbers) {
+  const auto thrown = [](const char* message) {
+    return Broken(Rule::kNoException,
+                  Invariant{.rule = Rule::kNoException,
+                            .name = "no exception",
+                            .failure = Invariant::Failure{.detail = message}});
+  };
+  const Signature known = ExactPattern(SignatureOf(thrown("gap at 17")));
+  EXPECT_TRUE(Matches(known, thrown("gap at 4")));
+  EXPECT_FALSE(Matches(known, thrown("the manifest is empty")));
+  EXPECT_FALSE(Matches(ExactPattern(SignatureOf(thrown(""))), thrown("gap")));
+}
+
+TEST(FailureSignature, FailedAssertsDifferByTheirConditions) {
+  const JobResult first =
+      DeathWith("noise\ntest: /a/db.cc:8: f(): Assertion `a < b' failed.\n");
+  EXPECT_EQ(SignatureOf(first),
+            SignatureOf(DeathWith(
+                "other: /b/db.cc:9: f(): Assertion `a < b' failed.\n")));
+  EXPECT_NE(SignatureOf(first),
+            SignatureOf(DeathWith(
+                "test: /a/db.cc:8: f(): Assertion `done' failed.\n")));
+  EXPECT_TRUE(WorkerFailureText(first).contains("a < b"));
+}
+
 TEST(FailureSignature, WorkerCrashUsesAssertionTextWithoutNumbers) {
   const std::string check =
       "wal/writer.cc:88: check failed: std::size_t(a) <= b: 7 > 5 at 3";

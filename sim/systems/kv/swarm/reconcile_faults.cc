@@ -288,7 +288,7 @@ void ProtectSingleCopies(const FaultOrigins& origins, Scenario* s) {
       random.io_error.weight > 0 || random.io_hang.weight > 0 ||
       random.disk_full.weight > 0 ||
       !absl::c_all_of(s->faults.timeline, damage);
-  if (DesignOf(*s).MayHaveSingleCopy(*s, others_fail)) {
+  if (MustSpareDisks(*s, others_fail)) {
     origins.Remove(&s->faults.timeline, damage);
   }
 }

@@ -8,6 +8,7 @@
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
 #include "sim/systems/kv/swarm/draws.h"
+#include "sim/systems/kv/scenario/synced_store.h"
 
 namespace wringer::sim {
 namespace {
@@ -102,6 +103,10 @@ class ScenarioDraft {
     if (NeedsItsFaults() && s_.faults.timeline.size() < planned)
       Conflict("run.length");
     Reconcile();
+    // A store that is not synced can become unusable in a power loss. Its
+    // writes are then lost, although no read shows that.
+    if (base_.expect.lost_acks && !SyncsItsStore(Kv(s_).storage))
+      s_.expect.survives = base_.expect.survives;
     return {std::move(s_), std::move(conflict_)};
   }
 

@@ -33,8 +33,7 @@ std::optional<LeftOutReason> WhyWithheld(const Scenario& s, FaultKind kind) {
   const bool loses_disk =
       kind == FaultKind::kWipe || kind == FaultKind::kOldDisk;
   if ((loses_disk && s.cluster.nodes == 1) ||
-      (DestroysData(kind) &&
-       DesignOf(s).MayHaveSingleCopy(s, /*others=*/false))) {
+      (DestroysData(kind) && MustSpareDisks(s, /*others=*/false))) {
     return LeftOutReason::kOnlyCopy;
   }
   if (DestroysData(kind) && !loses_disk && !SyncsBeforeAck(Kv(s).wal))
@@ -52,6 +51,12 @@ std::optional<LeftOutReason> WhyWithheld(const Scenario& s, FaultKind kind) {
 bool IsWithheldAsUntolerated(const Scenario& scenario, FaultKind kind) {
   const std::uint8_t allowed = AllowedViolations(scenario, {kind});
   return (allowed & kConv) != 0 && (allowed & WrittenGuarantees(scenario)) == 0;
+}
+
+bool MustSpareDisks(const Scenario& scenario, bool others) {
+  return DesignOf(scenario).MayHaveSingleCopy(scenario, others) ||
+         (scenario.cluster.nodes == 1 &&
+          WrittenGuarantees(scenario) != kNothing);
 }
 
 bool WrittenGuaranteeRestsOnLeases(const Scenario& scenario) {

@@ -14,6 +14,11 @@ namespace wringer::sim::swarm {
 // the fault threatens no guarantee that [expect] states.
 bool IsWithheldAsUntolerated(const Scenario& scenario, FaultKind kind);
 
+// True if damage to one disk may destroy the only copy of a write. A single
+// node without a written guarantee gets it anyway, to test that it notices.
+// `others`: the run has other faults too.
+bool MustSpareDisks(const Scenario& scenario, bool others);
+
 // True if [expect] states a guarantee about reads that use leases. Clocks may
 // then drift further than the design's bound allows.
 bool WrittenGuaranteeRestsOnLeases(const Scenario& scenario);

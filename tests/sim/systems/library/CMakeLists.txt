@@ -1,6 +1,6 @@
 wringer_test(
   sim_library_test
-  SOURCES collections_test.cc host_calls_test.cc library_test.cc probes_test.cc search_test.cc
+  SOURCES collections_test.cc host_calls_test.cc library_test.cc model_test.cc probes_test.cc search_test.cc
   DEPS sim_black_box sim_library sim_sweep
   LABEL sim)
 

@@ -1,6 +1,6 @@
-// The result of checking a history with a user's model (user_model.h).
-#ifndef WR_REPORTS_MODELS_MODEL_VERDICT_H_
-#define WR_REPORTS_MODELS_MODEL_VERDICT_H_
+// The result of checking a history with a user's model (reports/models).
+#ifndef WR_REPORTS_HISTORY_MODEL_VERDICT_H_
+#define WR_REPORTS_HISTORY_MODEL_VERDICT_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -35,4 +35,4 @@ struct ModelVerdict {
 
 }  // namespace wringer::reports
 
-#endif  // WR_REPORTS_MODELS_MODEL_VERDICT_H_
+#endif  // WR_REPORTS_HISTORY_MODEL_VERDICT_H_
