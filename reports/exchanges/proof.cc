@@ -55,8 +55,12 @@ FindingBuilder& FindingBuilder::DescribeCall(const Exchange& call) {
   if (call.response_message) {
     server = history_.message_log().messages[*call.response_message].from;
   }
+  const Json response = ResponseOf(call);
+  const std::string result = call.type == DataType::kApplication
+                                 ? Excerpt(JsonText(Member(response, "value")))
+                                 : BodyWithoutIds(response);
   return AddSentence(sent, ". ", server == "the server" ? "It" : server,
-                     " returned ", BodyWithoutIds(ResponseOf(call)), " at ",
+                     " returned ", result, " at ",
                      TimestampText(call.return_ns), ".");
 }
 

@@ -131,6 +131,7 @@ class SettingSearch {
              (setting.path.starts_with("workload.") &&
               !setting.path.starts_with("workload.levels."));
     });
+    FindNeededKernelChoices(&suspects);
     // Another design would only hide a bug.
     std::vector<SettingsChange> remedies;
     if (!causes_->is_bug) remedies = system.SuggestedFixes(whole_, violation_);
@@ -168,6 +169,22 @@ class SettingSearch {
     const std::optional<Trial> trial = runner_->RunVariant(*changed.scenario);
     causes_->budget_ended |= !trial;
     return trial.value_or(Trial());
+  }
+
+  // What the kernel is free to choose is tested like a fault, with this seed
+  // alone. It is never a fix, so this removes it from `suspects`.
+  void FindNeededKernelChoices(std::vector<ChangedSetting>* suspects) {
+    std::erase_if(*suspects, [this](const ChangedSetting& one) {
+      if (one.path != "network.split" && one.path != "network.unreachable")
+        return false;
+      const std::string reset =
+          absl::StrCat(one.path, "=", Unquoted(one.default_value));
+      if (Try(whole_, {reset}).passes) {
+        causes_->needed_kernel_choices.push_back(
+            absl::StrCat(one.path, " = ", one.value));
+      }
+      return true;
+    });
   }
 
   // By which factor the trial did less work than the original run, rounded

@@ -61,6 +61,8 @@ struct Causes {
   bool needs_planted_bug = false;  // the run passes without `mutants`
   bool recovers_late = false;      // it passes with a longer run.settle
   std::vector<Prevention> preventions;
+  // The run passes without each of them: `network.split = "3%"`.
+  std::vector<std::string> needed_kernel_choices{};
   // The seeds with which the scenario showed the failure, the original one
   // included. Each prevention passed with all of them.
   std::uint64_t failing_seeds = 1;

@@ -45,6 +45,7 @@ KeyRules RulesOfKey(Slice key, const ExpectSpec& expect) {
       {"recovers_under_load", {{kMetastable}, true}},
       {"serves", {{kAvailable}}},
       {"nodes_recover", {{kNodesRecover}, !expect.nodes_recover}},
+      {"queue_order", {{kWorkload}}},
       {"tolerates_loss_of",
        {{kNodeLoss},
         expect.tolerates_loss_of && expect.tolerates_loss_of->empty()}},

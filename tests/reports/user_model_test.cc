@@ -61,7 +61,7 @@ class FlawedServer {
     if (type == DataType::kRegister) {
       for (const int key : {0, 1}) Finish(Execute(Begin(0, true, key)));
     }
-    for (int step = 0; step < 45; ++step) Advance(random_() % 3);
+    for (int step = 0; step < 45; ++step) Advance(std::uint32_t(random_() % 3));
     for (std::uint32_t client = 0; client < 3; ++client) {
       while (clients_[client]) Advance(client);
     }

@@ -136,6 +136,7 @@ void FillCauses(const JudgedRun& run, const Causes& causes,
   if (causes.needs_planted_bug) {
     absl::StrAppend(&out.method, " The run passes without its planted bug.");
   }
+  out.needed_settings = causes.needed_kernel_choices;
   for (const Prevention& one : causes.preventions) {
     if (!one.needed_setting.empty() && one.runs_repaired == one.runs_tried)
       out.needed_settings.push_back(one.needed_setting);

@@ -2,7 +2,7 @@ wringer_library(
   sim_guest_client
   SOURCES wire/etcd_client.cc wire/postgres_client.cc wire/redis_client.cc wire/scram.cc
   DEPS reports_history sim_guest_net sim_workloads
-  PRIVATE_DEPS absl::strings)
+  PRIVATE_DEPS absl::strings OpenSSL::Crypto)
 
 add_compile_options(${WR_RARE_FLAGS})
 

@@ -31,8 +31,8 @@ class ShrinkText : public testing::Test {
     lose.nodes = {Target::Node(NodeId(1))};
     s.faults.timeline = {lose};
     Kv(s).wal.delay = 7 * kMillisecond;
-    tolerance_.fault_times = {{112 * kMillisecond, 131 * kMillisecond, false}};
-    tolerance_.operation_times = {{5 * kMillisecond, 90 * kMillisecond, true}};
+    tolerance_.fault_times = {{112 * kMillisecond, 131 * kMillisecond}};
+    tolerance_.operation_times = {{5 * kMillisecond, 90 * kMillisecond}};
     tolerance_.fails_with_any_size = {true};
     shrunk_.complete = true;
     shrunk_.settings_dropped = {{"wal.sync", "\"every\"", "\"group\""}};
@@ -61,11 +61,11 @@ TEST_F(ShrinkText, ShowsExemptNodesAndBridgeNodeOfAPartition) {
 TEST_F(ShrinkText, ListsRequiredStepsWithTheirAllowedRanges) {
   const std::string text = NeededStepsText(Story());
   EXPECT_NE(text.find("put k0 = v1"), std::string::npos) << text;
-  EXPECT_NE(text.find("also fails at any later time; any value size"),
-            std::string::npos)
+  EXPECT_NE(text.find("also fails at 90ms; any value size"), std::string::npos)
       << text;
   EXPECT_NE(text.find("power-loss n1"), std::string::npos) << text;
-  EXPECT_NE(text.find("any time in 112ms..131ms"), std::string::npos) << text;
+  EXPECT_NE(text.find("also fails at 112ms and 131ms"), std::string::npos)
+      << text;
   EXPECT_NE(text.find("Remaining settings: wal.delay = \"7ms\"."),
             std::string::npos);
   EXPECT_LT(text.find("put"), text.find("power-loss"));

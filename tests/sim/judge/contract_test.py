@@ -195,8 +195,8 @@ class Expectations(ContractTest):
         classes = {key: name for name, keys in re.findall(r"(?m)^\| (Guarantees|Outcomes|Coverage)[^|]*\|([^|]*)", manual)
                    for key in re.findall(r"`(\w+)`", keys)}
         needs = {"sessions": {"workload.keys.count": 1}, "isolation": {"workload.mix": {"multi": 1}} if SYSTEM == "kv" else {}}
-        # These stores have no transactions, and only programs have a readiness check.
-        unmeasurable = {"kv": [], "programs": ["isolation"]}.get(SYSTEM, ["isolation", "nodes_recover"])
+        # These loads have no transactions or queues, and only programs have a readiness check.
+        unmeasurable = {"kv": [], "programs": ["isolation", "queue_order"]}.get(SYSTEM, ["isolation", "queue_order", "nodes_recover"])
         examples = self.examples()
         self.assertGreater(len(examples), 3)
         if not HAS_GUESTS:

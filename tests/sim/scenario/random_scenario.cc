@@ -438,6 +438,7 @@ void DrawExpectations(Draw* d, Scenario* s) {
   if (d->Coin()) {
     s->matrix = MatrixSpec{{{"cluster.nodes", {"3", "5"}},
                             {"wal.sync", {"\"every\"", "\"group\""}}},
+                           {},
                            d->Small(1, 99),
                            {{"wal.sync", "\"every\""}},
                            {"linearizable", "write_p99<10ms"},

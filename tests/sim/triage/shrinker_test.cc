@@ -429,8 +429,8 @@ TEST(ShrinkTolerance, FindsTimeRangeInWhichAFaultStillFails) {
   });
   const Tolerance tolerance = ProbeTolerance(s, &runner);
   EXPECT_EQ(RangeText(tolerance.fault_times[0], 1 * kSecond),
-            "also fails at any time in 990ms..1050ms");
-  EXPECT_TRUE(tolerance.operation_times[0].is_open_ended);
+            "also fails at 990ms and 1050ms");
+  EXPECT_GT(tolerance.operation_times[0].last, s.workload.script[0].at);
   EXPECT_TRUE(tolerance.fails_with_any_size[0]);
   EXPECT_EQ(tolerance.seeds_failing, tolerance.seeds_tried);
 }
