@@ -724,9 +724,15 @@ void Client::RetryAfterRefusal(Requests::iterator it, NodeId from,
                                                  now, &request.search);
   // Without sessions, a write that may have been executed is not sent again.
   if (!MaySendAgain(request)) return GiveUp(it);
-  const bool is_free = outcome == Outcome::kNotLeader ||
-                       (outcome == Outcome::kUnavailable &&
-                        now - request.sent_at < options_.attempt_timeout / 2);
+  // Without a limit on their rate, free refusals would overload the nodes.
+  constexpr Nanos kFreeRefusalInterval = 20 * kMillisecond;
+  const auto free_refusals =
+      2 * options_.nodes.size() +
+      std::size_t((now - request.submitted_at) / kFreeRefusalInterval);
+  const bool is_free = request.prompt_refusals < free_refusals &&
+                       (outcome == Outcome::kNotLeader ||
+                        (outcome == Outcome::kUnavailable &&
+                         now - request.sent_at < options_.attempt_timeout / 2));
   // Rule 10 has exempted the attempts before `failover_until` already.
   request.prompt_refusals +=
       is_free && request.sent_at >= request.failover_until;

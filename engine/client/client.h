@@ -35,7 +35,8 @@
 //     wait for its timeout. It looks for another node during the rest of that
 //     time, and these attempts do not count toward max_attempts.
 // 11. Neither does a prompt refusal of a node that cannot serve, such as a
-//     follower. The deadline limits those. router.h chooses the next node.
+//     follower: up to two for each node, and then one every 20 ms. router.h
+//     chooses the next node.
 //
 // The client opens a session before the first operation, and again, with a new
 // client id, when the cluster does not know the session any more. Sequence

@@ -14,6 +14,7 @@ using wire::ReadLevelKind;
 namespace {
 
 constexpr Nanos kProbeInterval = 100 * kMillisecond;
+constexpr Nanos kMaxProbeInterval = 800 * kMillisecond;
 
 }  // namespace
 
@@ -173,7 +174,9 @@ void Router::OnNoResponse(const Operation& operation, NodeId node) {
 }
 
 void Router::OnRefused(const Operation& operation, NodeId node, NodeId hint) {
-  NoteFailure(operation);
+  // A redirect to a node that has never failed is no reason for probes.
+  if (AnyNodeMayServe(operation) || hint == kNoNode || health_.contains(hint))
+    NoteFailure(operation);
   if (AnyNodeMayServe(operation)) {
     health_[node].refuses = true;
   } else if (!GoesToLeaseReader(operation)) {
@@ -191,6 +194,7 @@ void Router::OnExecutedBy(const Operation& operation, NodeId node,
     // A deposed leader may still serve reads, but no writes.
     if (!wire::IsRead(operation.kind)) leader_term_ = 0;
     NoteLeaderClaim(node, term);
+    round_interval_ = std::min(round_interval_, kProbeInterval);
   }
 }
 
@@ -225,14 +229,19 @@ std::vector<Router::Probe> Router::TakeDueProbes(const Operation& operation,
                                                  Nanos now) {
   const bool of_replicas =
       (doubts_replicas_ || !health_.empty()) && AnyNodeMayServe(operation);
-  if ((!of_replicas && !doubts_leader_) || now < next_round_at_) return {};
+  const Nanos waited = now - last_round_at_;
+  if ((!of_replicas && !doubts_leader_) || waited < round_interval_) return {};
   std::vector<NodeId> nodes = options_.nodes;
   if (!IsKnownNode(leader_)) nodes.push_back(leader_);
   for (const auto& [node, health] : health_) {
     if (!absl::c_linear_search(nodes, node)) nodes.push_back(node);
   }
   if (nodes.size() == 1) return {};
-  next_round_at_ = now + kProbeInterval;
+  last_round_at_ = now;
+  round_interval_ =
+      waited > 2 * kMaxProbeInterval
+          ? kProbeInterval
+          : std::clamp(2 * round_interval_, kProbeInterval, kMaxProbeInterval);
   const wire::ReadLevel level =
       options_.leaderless ? wire::ReadLevel{.kind = ReadLevelKind::kQuorum}
                           : operation.read_level;

@@ -1,11 +1,12 @@
 // Chooses the node for each request. Only probes decide which nodes are usable:
 //
 //  1. A failed attempt starts a round of probes to all nodes, at most one every
-//     100 ms. A probe is a small read, so every version of a node answers it.
-//  2. A node is unusable from a failed attempt or probe until it responds. If
-//  it
-//     has refused an operation that any node may serve, it must serve a probe.
-//     No timer makes it usable.
+//     100 ms. While failures continue, that interval doubles up to 800 ms, so
+//     that probes cannot keep a cluster overloaded. A probe is a small read, so
+//     every version of a node answers it.
+//  2. A node is unusable from a failed attempt or probe until it responds.
+//     If it has refused an operation that any node may serve, it must serve a
+//     probe. No timer makes it usable.
 //  3. There is one guess of the leader: the node that claims the highest term,
 //     or else a hint. A timeout moves only that operation's own search.
 #ifndef WR_ENGINE_CLIENT_ROUTER_H_
@@ -112,7 +113,8 @@ class Router {
   // What has failed since the last round.
   bool doubts_leader_ = false;
   bool doubts_replicas_ = false;
-  Nanos next_round_at_ = 0;
+  Nanos last_round_at_ = 0;
+  Nanos round_interval_ = 0;  // until the next round; 0 before the first
 };
 
 }  // namespace wringer::client

@@ -52,7 +52,10 @@ ComparisonEntry GuaranteeEntry(const ComparedCell& cell,
   if (cell.guarantees[guarantee]) return {Sign::kHeld, "guaranteed"};
   if (const std::size_t undecided = count(GuaranteeState::kUndecided))
     return RunCountEntry(Sign::kUndecided, "undecided", undecided, runs);
-  return {Sign::kHeld, "not seen"};
+  const std::size_t tested = runs - count(GuaranteeState::kUntested);
+  return {Sign::kHeld, tested == runs ? "not seen"
+                                      : absl::StrCat("not seen (", tested,
+                                                     " of ", runs, " tested)")};
 }
 
 ComparisonEntry ExpectationsEntry(const ComparedCell& cell) {

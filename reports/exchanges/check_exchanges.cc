@@ -179,7 +179,8 @@ void AddDataTypeChecks(const CallsOfType& calls,
       return checks->push_back(CheckLog(calls));
     case DataType::kQueue:
       checks->push_back(CheckQueue(calls));
-      if (required.queue_order) checks->push_back(CheckQueueOrder(calls));
+      if (required.queue_order && checks->back().findings.empty())
+        checks->push_back(CheckQueueOrder(calls));
       return;
     case DataType::kApplication:
       return;

@@ -373,7 +373,10 @@ std::string ReasonOf(const JudgedRun& run, const ExpectationResult& result) {
                : "the run had nothing to check";
   }
   const RuleResult& rule = *result.decided_by;
-  if (const auto* check = run.verdict.CheckOf(rule)) return check->summary;
+  if (const auto* check = run.verdict.CheckOf(rule)) {
+    return check->summary.empty() && !check->notes.empty() ? check->notes[0]
+                                                           : check->summary;
+  }
   if (const auto line = LineOf(run, rule)) return line->text;
   return result.status == ExpectationResult::Status::kHeld
              ? ""

@@ -333,7 +333,7 @@ TEST(ComparisonTable, FitsTheScreenAndShowsEveryFailure) {
         GuaranteeState::kViolated;
     const std::string text = BriefText(c);
     EXPECT_LE(std::ranges::count(text, '\n'), 24) << text;
-    EXPECT_TRUE(absl::StrContains(text, "\u2717 1 of 2")) << text;
+    EXPECT_TRUE(absl::StrContains(text, "violated in 1 of 2")) << text;
     for (const Slice line : absl::StrSplit(text, '\n')) {
       EXPECT_LE(Utf8Columns(line), 100u) << text;
     }
@@ -412,10 +412,10 @@ TEST(Guarantees, ReportShowsHowManyRunsTestedEach) {
     return ComparisonMarkdown(c, /*verbose=*/true);
   };
   EXPECT_TRUE(absl::StrContains(
-      markdown(), "| linearizability | \u2713 4 of 8 | \u2713 |"));
+      markdown(), "| linearizability | not seen (4 of 8 tested) | not seen |"));
   Judge({GuaranteeState::kUntested}, &c.cells[0]);
-  EXPECT_TRUE(absl::StrContains(markdown(),
-                                "| linearizability | not checked | \u2713 |"));
+  EXPECT_TRUE(absl::StrContains(
+      markdown(), "| linearizability | not checked | not seen |"));
 }
 
 TEST(ComparisonOutput, AllFormatsShowTheSameFigures) {

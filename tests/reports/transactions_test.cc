@@ -515,13 +515,13 @@ TEST(Collections, SetCheckDetectsLostAndPhantomElements) {
       "phantom");
 }
 
-TEST(Collections, CheckIsNotApplicableWithoutAnyAdd) {
+TEST(Collections, CheckIsInconclusiveWithoutAnyAdd) {
   for (const auto& [collection, text] :
        {std::pair(Collection::kSet, "{:type :ok :f :read :value []}"),
         std::pair(Collection::kCounter, "{:type :ok :f :read :value 0}")}) {
     const auto calls = ImportCalls(text, EdnDialect::kEdn);
     EXPECT_EQ(CheckCollection(*calls, collection)->status,
-              CheckStatus::kNotApplicable);
+              CheckStatus::kInconclusive);
   }
 }
 

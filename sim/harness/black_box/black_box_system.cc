@@ -189,6 +189,8 @@ GeneratedScenario BlackBoxSystem::DrawSwarm(
         choice.feature);
     if (!timeline) return {std::move(s), "system"};
     s.faults.timeline = *std::move(timeline);
+    if (!facts.has_guests && !fixed.Has("network.duplicate"))
+      AddLateDuplicates(seed, &s);
   }
   if (s.workload.clients == 0 && facts.has_guests &&
       !fixed.Has("network.loss")) {

@@ -6,9 +6,12 @@
 #include "engine/base/random.h"
 #include "sim/harness/nemesis/draw.h"
 #include "sim/harness/nemesis/run_size.h"
+#include "sim/harness/nemesis/sites.h"
 
 namespace wringer::sim {
 namespace {
+
+constexpr Ppm kManyDuplicates = 20'000;
 
 template <typename T>
 T OneOf(RandomStream* random, std::initializer_list<T> values) {
@@ -24,7 +27,7 @@ NetworkSpec DrawLinks(RandomStream random) {
   if (random.Below(2) == 0) return network;
   network.order = MessageOrder::kAny;
   quality.loss = OneOf<Ppm>(&random, {0, 1'000, 20'000});
-  quality.duplicate = OneOf<Ppm>(&random, {0, 1'000, 20'000});
+  quality.duplicate = OneOf<Ppm>(&random, {0, 1'000, kManyDuplicates});
   quality.reorder = OneOf<Ppm>(&random, {0, 10'000, 200'000});
   return network;
 }
@@ -149,6 +152,27 @@ void DrawLoad(std::uint64_t seed, const NemesisFacts& facts,
 }
 
 }  // namespace
+
+void AddLateDuplicates(std::uint64_t seed, Scenario* scenario) {
+  if (scenario->network.quality.duplicate != kManyDuplicates ||
+      scenario->network.order != MessageOrder::kAny || swarm::IsProbeSeed(seed))
+    return;
+  swarm::Draw draw(seed, SwarmGroup::kNetworkFaults, 10);
+  const Nanos load = scenario->run.length;
+  const Nanos delay = draw.LogUniform(load / 500 + 1, load / 10 + 1);
+  FaultSpec& fault = scenario->faults.timeline.emplace_back();
+  fault.id = "late-duplicates";
+  fault.kind = FaultKind::kLink;
+  fault.optional = true;
+  fault.trigger.at = draw.Between(0, load / 2);
+  fault.duration = NanosRange{load / 3 + 1, load / 3 + 1};
+  fault.link.from = fault.link.to = {Target::Of(Role::kAll)};
+  if (scenario->workload.clients > 0)
+    fault.link.from.push_back(Target::Of(Role::kClients));
+  fault.link.delay = {delay, delay, 0};
+  fault.link.stragglers = 100'000;
+  fault.link.duplicate = 500'000;
+}
 
 Scenario DrawWorldSwarm(const FixedKeys& fixed, std::uint64_t seed,
                         bool beyond) {

@@ -16,6 +16,10 @@ namespace wringer::sim {
 Scenario DrawWorldSwarm(const FixedKeys& fixed, std::uint64_t seed,
                         bool beyond);
 
+// An ordinary duplicate arrives right after its original. If the drawn network
+// has many, this adds a fault in which some arrive long after it.
+void AddLateDuplicates(std::uint64_t seed, Scenario* scenario);
+
 }  // namespace wringer::sim
 
 #endif  // WR_SIM_HARNESS_NEMESIS_SWARM_H_

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "engine/client/client.h"
 #include "tests/engine/test_node.h"
 
@@ -90,6 +91,26 @@ class ClientTest : public ::testing::Test,
     for (const Sent& probe : std::exchange(probes_, {})) {
       probe.to == node ? Answer(probe, outcome) : probes_.push_back(probe);
     }
+  }
+  struct Response {
+    wire::Outcome outcome = wire::Outcome::kOk;
+    NodeId hint{};
+  };
+  // Answers all attempts and probes as `respond` says, until an operation ends.
+  // Without a response, the message is lost. Returns where the attempts went.
+  std::vector<NodeId> Serve(
+      absl::FunctionRef<std::optional<Response>(const Sent&)> respond) {
+    std::vector<NodeId> asked;
+    for (const std::size_t before = done_.size(); done_.size() == before;) {
+      if (sent_.empty() && probes_.empty()) Wait(kMillisecond);
+      std::vector<Sent> all = std::exchange(probes_, {});
+      if (!sent_.empty()) asked.push_back(all.emplace_back(Take()).to);
+      for (const Sent& sent : all) {
+        if (const auto response = respond(sent))
+          Answer(sent, response->outcome, response->hint);
+      }
+    }
+    return asked;
   }
   // Refuses a write that does not name this boot of the node.
   void TellBoot(const Sent& sent, std::uint32_t boot) {

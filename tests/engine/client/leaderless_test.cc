@@ -57,10 +57,10 @@ TEST_F(LeaderlessClientTest, SwitchesCoordinatorIfTheHomeNodeRejects) {
 
 TEST_F(LeaderlessClientTest, NoTimerMakesASilentNodeUsable) {
   HomeIsSilent();
-  for (int i = 0; i < 20; ++i) {
+  for (int i = 0; i < 200; ++i) {
+    Wait(100 * kMillisecond);
     for (const NodeId node : {NodeId{1}, NodeId{3}}) AnswerProbes(node);
-    Wait(kSecond);
-    EXPECT_EQ(Coordinator(), NodeId{3});
+    EXPECT_EQ(Coordinator(), NodeId{3}) << i;
   }
   AnswerProbes(NodeId{2});
   EXPECT_EQ(Coordinator(), NodeId{2});

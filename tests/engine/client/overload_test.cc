@@ -250,30 +250,17 @@ TEST_F(ClientTest, WithoutSessionsAWriteIsNotResentAfterADisconnect) {
   EXPECT_EQ(done_.at(0).op_outcome, OpOutcome::kUnknown);
 }
 
-TEST_F(OverloadTest, ServedReadDoesNotReturnWritesToALeaderThatDropsThem) {
-  options_.max_attempts = 1;
-  Start();
-  Submit(1);
-  const NodeId deposed = Take().to;
-  Wait(options_.deadline);
-  sent_.clear();
-  Submit(2, wire::OpKind::kGet);
-  const Sent read = Take();
-  EXPECT_EQ(read.to, deposed);
-  Answer(read);
-  Submit(3);
-  EXPECT_NE(Take().to, deposed);
-}
-
-TEST_F(OverloadTest, ReadTimeoutDoesNotChangeWhereWritesAreSent) {
+TEST_F(OverloadTest, AfterATimeoutTheLeaderGetsNothingUntilItServesAProbe) {
   options_.max_attempts = 1;
   Start();
   Submit(1, wire::OpKind::kGet);
   const NodeId leader = Take().to;
-  Wait(options_.deadline);
+  Wait(options_.attempt_timeout);
   ASSERT_EQ(done_.size(), 1u);
-  sent_.clear();
   Submit(2);
+  EXPECT_NE(Take().to, leader);
+  AnswerProbes(leader);
+  Submit(3);
   EXPECT_EQ(Take().to, leader);
 }
 
@@ -323,7 +310,9 @@ TEST_F(OverloadTest, AfterATimeoutTheNodeThatServesTheProbeLeads) {
       Wait(options_.attempt_timeout);
       for (const NodeId node : options_.nodes)
         AnswerProbes(node, node == leader ? Outcome::kOk : Outcome::kNotLeader);
-      EXPECT_EQ(Read(level).to, leader);
+      const Sent next = Read(level);
+      EXPECT_EQ(next.to, leader);
+      Answer(next);
     }
   }
 }

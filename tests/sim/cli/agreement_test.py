@@ -61,8 +61,8 @@ class Agreement(test_util.InScratch):
 
     def test_all_report_formats_agree_on_a_saved_failure(self):
         for text in FAILING:
-            code, _ = self.fuzz_json(self.write("s.toml", text), "--seeds", str(SEEDS), "--reruns", "8",
-                                      "--junit", self.path("junit.xml"))
+            code, summary = self.fuzz_json(self.write("s.toml", text), "--seeds", str(SEEDS), "--reruns", "8",
+                                           "--junit", self.path("junit.xml"))
             self.assertEqual(code, 1, text)
             junit = "".join(xml.etree.ElementTree.tostring(node, encoding="unicode")
                             for node in xml.etree.ElementTree.parse(self.path("junit.xml")).iter("failure"))
@@ -82,8 +82,9 @@ class Agreement(test_util.InScratch):
                     self.assert_text_agrees(doc, output, page)
                     self.assertIn(failure["violation"], output)
                 self.assertLessEqual(markdown.count("\n"), 80)
-                for words in failure["name"], doc["headline"]:
-                    self.assertIn(words, junit)
+                self.assertIn(failure["name"], junit)
+            for bucket in summary["buckets"]:
+                self.assertIn(bucket["headline"], junit)
         self.assertTrue(self.outages and self.losses)
 
     def test_final_verdict_describes_the_original_run_not_the_shrunk_one(self):

@@ -426,10 +426,12 @@ class Files(unittest.TestCase):
 
     def test_bank_and_counter_models_honor_the_initial_option(self):
         read = [("read", "{0 10, 1 20}")]
+        moved = [("transfer", "{:from 0 :to 1 :amount 5}"), *read]
         counted = [("add", 1), ("read", 6)]
         for code, calls, words in ((4, read, "bank"),
-                                   (0, read * 2, "bank"),
-                                   (0, read, "bank --initial 30"),
+                                   (4, read * 2, "bank"),
+                                   (0, read + moved, "bank"),
+                                   (0, moved, "bank --initial 30"),
                                    (1, read * 2, "bank --initial 100"),
                                    (2, read, "bank --initial many"),
                                    (1, counted, "counter"),

@@ -54,7 +54,7 @@ class Regressions(Project):
             [again] = self.summary(1, "s.toml", "--runs", "1", command=command)["buckets"]
             self.assertEqual((again["name"], again["scenario"]), (found["name"], kept))
         self.edit(kept, r"^mutants.*", "")
-        self.assertEqual(self.summary(0, "s.toml", "--seeds", "1..2")["runs"], 3)
+        self.assertEqual(self.summary(0, "s.toml", "--seeds", "1..2")["runs"], 2 + 5)  # with variations of the kept file
 
     def test_same_named_failures_of_two_scenarios_are_saved_to_different_files(self):
         for name in "a", "b":

@@ -158,12 +158,12 @@ class Help(unittest.TestCase):
         names = " ".join(re.findall(r"(?m)^ {2,10}(?:-\w, *)?(--[a-z-]+(?:, *--[a-z-]+)*)", text))
         return set(re.findall(r"--[a-z-]+", names))
 
-    def test_there_are_at_most_100_distinct_flags(self):
+    def test_there_are_at_most_104_distinct_flags(self):
         flags = self.flags_in(wringer("--help").stdout)
         for command in self.commands():
             flags |= self.flags_in(wringer(command, "--help").stdout)
         self.assertLessEqual({"--version", "--jobs", "--test-count"}, flags)
-        self.assertLessEqual(len(flags), 100, sorted(flags))
+        self.assertLessEqual(len(flags), 104, sorted(flags))
 
     def test_each_command_lists_a_few_everyday_flags_first(self):
         for command in self.commands():

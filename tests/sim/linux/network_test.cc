@@ -209,8 +209,9 @@ TEST(RedisClient, FollowsRedirectsAndClassifiesErrorOutcomes) {
     EXPECT_EQ(reply.items[2].text, "a\r\n");
     EXPECT_EQ(net.requests[2], "*1\r\n$6\r\nASKING\r\n");
     EXPECT_EQ(redis.Call({"X"}).status(), UnknownEffect("ERR x"));
-    EXPECT_EQ(redis.Call({"X"}).status(), UnknownEffect("no response in time"));
+    // After an error, the client connects again.
     EXPECT_EQ(redis.Call({"X"}).status(), NoEffect("READONLY a replica"));
+    EXPECT_EQ(redis.Call({"X"}).status(), UnknownEffect("no response in time"));
     net.server->StopListening({kAnyAddress, 80});
     EXPECT_EQ(redis.Call({"X"}).status(), NoEffect("connection refused"));
   });

@@ -81,6 +81,8 @@ TEST_F(LivenessRulesTest, FaultFreeRerunDetectsMetastableFailure) {
   EXPECT_EQ(Outcome(), "liveness/metastable");
   EXPECT_EQ(Judged().recovery, Recovery::kFailed);
   facts_.control_run.carries_load = false;
+  EXPECT_EQ(Outcome(), "pass") << "it sheds the load that it cannot carry";
+  Kv(scenario_).overload.protection = false;
   EXPECT_EQ(Outcome(), "inconclusive");
   EXPECT_EQ(Judged().recovery, Recovery::kOverloaded);
 }

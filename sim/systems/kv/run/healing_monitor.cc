@@ -38,8 +38,10 @@ bool HealingMonitor::KeepsUp(const client::GroupNodes& group) {
     if (!node.Serves(group.group)) return false;
     const replica::Replica& replica = *node.FindReplica(group.group);
     if (!replica.capabilities().has_log) continue;
-    if (replica.is_leader())
+    if (replica.is_leader()) {
       log_ends_[group.group] = replica.log().last().index;
+      all &= replica.applied().index >= before;
+    }
     all &= replica.log().durable().log.index >= before;
   }
   return all;

@@ -172,14 +172,14 @@ absl::Status OperationLog::Invoke(Client* client, const Json& line,
   const std::vector<Slice> built_in = BuiltInOps();
   call.is_application =
       has_model_ || std::ranges::count(built_in, call.op) == 0;
-  std::string& first = call.is_application ? application_op_ : built_in_op_;
-  if (first.empty()) first = call.op;
-  if (!application_op_.empty() && !built_in_op_.empty()) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("the check of \"", built_in_op_, "\" cannot know what \"",
-                     application_op_, "\" does. Add a [model], or use only ",
-                     absl::StrJoin(built_in, ", ")));
+  const std::string& own = call.is_application ? call.op : application_op_;
+  const std::string& checked = call.is_application ? built_in_op_ : call.op;
+  if (!own.empty() && !checked.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the check of \"", checked, "\" cannot know what \"", own,
+        "\" does. Add a [model], or use only ", absl::StrJoin(built_in, ", ")));
   }
+  (call.is_application ? application_op_ : built_in_op_) = call.op;
   if (call.is_application) {
     WR_ASSIGN_OR_RETURN(call.index,
                         InvokeApplication(client->id, call.op, line, phase));

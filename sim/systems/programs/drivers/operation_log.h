@@ -86,7 +86,7 @@ class OperationLog {
   CallRecorder& call_recorder_;
   const bool has_model_;
   std::vector<Record> records_;
-  // The first operation of each of these kinds.
+  // The last operation of each of these kinds.
   std::string built_in_op_;
   std::string application_op_;
   std::map<std::pair<std::uint64_t, std::string>, Client> clients_;

@@ -101,18 +101,19 @@ TEST(PostgresStore, AWriteHasAnUnknownEffectWhereverItsResponseIsCutOff) {
 TEST(PostgresStore, SendsNoWriteToAStandby) {
   const std::string standby =
       Message("S", absl::StrCat("in_hot_standby", kNul, "on", kNul));
-  WithStore(
-      kPostgres, {standby + LoggedIn()}, [](Store& store, TwoMachines& net) {
-        EXPECT_EQ(store.Put("k", "v"), NoEffect("the server is a standby"));
-        EXPECT_EQ(net.requests.size(), 1u);
-      });
+  WithStore(kPostgres, {standby + LoggedIn()},
+            [](Store& store, TwoMachines& net) {
+              EXPECT_EQ(store.Put("k", "v"),
+                        NoEffect("the server is a standby, or read-only"));
+              EXPECT_EQ(net.requests.size(), 1u);
+            });
 }
 
 TEST(PostgresStore, SendsAClearTextPasswordAndRejectsOtherMethods) {
   constexpr int kClearText = 3;
-  constexpr int kSasl = 10;
+  constexpr int kMd5 = 5;
   WithStore(absl::StrCat(kPostgres, "password = 'secret'"),
-            {Message("R", Int32(kSasl)), Message("R", Int32(kClearText)),
+            {Message("R", Int32(kMd5)), Message("R", Int32(kClearText)),
              LoggedIn(), Idle()},
             [](Store& store, TwoMachines& net) {
               EXPECT_TRUE(absl::StrContains(store.Put("k", "v").message(),
