@@ -19,6 +19,7 @@ wringer_library(
     check.h
     containers/flat_queue.h
     counted.h
+    degraded_mode.h
     crc32c.h
     group.h
     node_names.h

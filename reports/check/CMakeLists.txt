@@ -7,7 +7,7 @@ wringer_library(
     check_result.cc
     convergence.cc
     explain_zones.cc
-    facts/classify.cc
+    classify.cc
     facts/collections.cc
     facts/index.cc
     facts/newer_versions.cc

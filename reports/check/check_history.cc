@@ -4,8 +4,8 @@
 
 #include "absl/algorithm/container.h"
 #include "reports/check/at_most_once.h"
+#include "reports/check/classify.h"
 #include "reports/check/convergence.h"
-#include "reports/check/facts/classify.h"
 #include "reports/check/facts/index.h"
 #include "reports/check/linearizable.h"
 #include "reports/check/lost_acks.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "reports/check/facts/classify.h"
+#include "reports/check/classify.h"
 #include "reports/history/describe.h"
 
 namespace wringer::reports {

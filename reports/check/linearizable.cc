@@ -6,8 +6,8 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "reports/check/classify.h"
 #include "reports/check/explain_zones.h"
-#include "reports/check/facts/classify.h"
 #include "reports/check/key_search.h"
 #include "reports/check/log_order.h"
 #include "reports/check/zones.h"

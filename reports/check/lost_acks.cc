@@ -8,7 +8,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "reports/check/facts/classify.h"
+#include "reports/check/classify.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"
 

@@ -13,7 +13,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "reports/check/facts/classify.h"
+#include "reports/check/classify.h"
 #include "reports/check/facts/scan_keys.h"
 #include "reports/check/facts/value_match.h"
 #include "reports/history/describe.h"

@@ -9,7 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/strings/str_cat.h"
-#include "reports/check/facts/classify.h"
+#include "reports/check/classify.h"
 #include "reports/check/facts/scan_keys.h"
 #include "reports/history/describe.h"
 #include "reports/history/sort_by.h"

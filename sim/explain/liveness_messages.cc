@@ -605,6 +605,20 @@ bool IsReportedElsewhere(const JudgedRun& run, const RuleResult& result) {
   });
 }
 
+std::string HaltSummary(const Halt& halt) {
+  const std::string when =
+      halt.at < 0 ? " before the load" : " at " + ShortDuration(halt.at);
+  if (halt.crashed) {
+    return absl::StrCat("a process crashed on ", NodeName(halt.node), when,
+                        ": ", halt.Reason());
+  }
+  return absl::StrCat(NodeName(halt.node), " halted", when,
+                      halt.remains_without_faults
+                          ? " (also in a rerun without its disk faults): "
+                          : ": ",
+                      halt.Reason());
+}
+
 }  // namespace
 
 std::string WhyRecoveryNotRequired(const JudgedRun& run) {
@@ -659,20 +673,8 @@ std::string LivenessSummary(const JudgedRun& run, const RuleResult& result) {
       return OutageText(run, *result.Get<TestedOutage>());
     case Rule::kDetector:
       return absl::StrCat(facts.false_suspicion, ", but it is healthy");
-    case Rule::kNoHalt: {
-      const Halt& halt = *result.Get<Halt>();
-      const std::string when =
-          halt.at < 0 ? " before the load" : " at " + ShortDuration(halt.at);
-      if (halt.crashed) {
-        return absl::StrCat("a process crashed on ", NodeName(halt.node), when,
-                            ": ", halt.Reason());
-      }
-      return absl::StrCat(NodeName(halt.node), " halted", when,
-                          halt.remains_without_faults
-                              ? " (also in a rerun without its disk faults): "
-                              : ": ",
-                          halt.Reason());
-    }
+    case Rule::kNoHalt:
+      return HaltSummary(*result.Get<Halt>());
     case Rule::kHeals:
       return LastingModeText(*result.Get<LastingMode>());
     case Rule::kNoLeak:

@@ -207,6 +207,7 @@ constexpr Slice kHistoryViolations[] = {
     "safety/offset-conflict",
     "safety/skipped-offset",
     "safety/mutual-exclusion",
+    "safety/queue-order",
 };
 // These end a run before it has a verdict.
 constexpr Slice kWorkerFailures[] = {

@@ -27,7 +27,8 @@ GENERATED = {"summary.md", "bug-report.md"}
 
 PATH = re.compile(r"(?<![\w/.{}$-])(?:docs|engine|sim|reports|scenarios|scripts|tests)"
                   r"/[\w./*-]*")
-NAME = re.compile(r"(?<![\w/.{}$*<-])[\w-]+(?:/[\w-]+)*"
+# `name = "x.py"` in a scenario creates the file, and cites nothing.
+NAME = re.compile(r"(?<![\w/.{}$*<-])(?<!name = \")[\w-]+(?:/[\w-]+)*"
                   r"\.(?:md|h|cc|def|py|cmake)\b(?![\w/]|\.\w)")
 SECTION = re.compile(r"`?,?[\s/#]+(?:section )?([A-Z]?\d+(?:\.\d+)*)\b")
 CODE = re.compile(r"(?<![\w-])(?:I-[A-Z]{3,}|[A-Z]{3}-\d\d)(?![\w-])")

@@ -515,14 +515,15 @@ TEST(Collections, SetCheckDetectsLostAndPhantomElements) {
       "phantom");
 }
 
-TEST(Collections, CheckIsInconclusiveWithoutAnyAdd) {
-  for (const auto& [collection, text] :
-       {std::pair(Collection::kSet, "{:type :ok :f :read :value []}"),
-        std::pair(Collection::kCounter, "{:type :ok :f :read :value 0}")}) {
-    const auto calls = ImportCalls(text, EdnDialect::kEdn);
-    EXPECT_EQ(CheckCollection(*calls, collection)->status,
-              CheckStatus::kInconclusive);
-  }
+TEST(Collections, CheckDoesNotHoldWithoutAnyAdd) {
+  const auto set =
+      ImportCalls("{:type :ok :f :read :value []}", EdnDialect::kEdn);
+  EXPECT_EQ(CheckCollection(*set, Collection::kSet)->status,
+            CheckStatus::kNotApplicable);
+  const auto counter =
+      ImportCalls("{:type :ok :f :read :value 0}", EdnDialect::kEdn);
+  EXPECT_EQ(CheckCollection(*counter, Collection::kCounter)->status,
+            CheckStatus::kInconclusive);
 }
 
 TEST(Collections, CounterCheckDetectsAStaleRead) {

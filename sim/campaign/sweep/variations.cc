@@ -6,6 +6,7 @@
 #include "engine/base/random.h"
 #include "sim/campaign/sweep/generated_run.h"
 #include "sim/scenario/file/scenario_directory.h"
+#include "sim/triage/files.h"
 
 namespace wringer::sim {
 namespace {

@@ -1,7 +1,6 @@
 #include "sim/cli/check/model_command.h"
 
-#include <stdlib.h>
-
+#include <cstdlib>
 #include <filesystem>
 
 #include "absl/strings/str_cat.h"

@@ -168,7 +168,8 @@ const Table& BlackBoxExpectTable() {
     table.fields.insert(
         std::ranges::find(table.fields, Slice("availability"), &Field::key),
         {Value<FlagCodec, &S::queue_order>(
-             "queue_order", "require that a queue is first in, first out", "true"),
+             "queue_order", "require that a queue is first in, first out",
+             "true"),
          Value<ChoiceCodec<ServiceExpectation>, &S::serves>(
              "serves",
              "when operations must succeed, once the recovery time has passed"),

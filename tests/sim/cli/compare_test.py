@@ -82,7 +82,7 @@ workload.pace = "closed 20ms"
     def test_design_that_misses_a_limit_in_only_some_runs_is_not_rejected(self):
         text = self.answer(['replication.model = "raft"', self.crash("n3", "2s..3s"),
                             'expect.availability = { min = "90%", window = "1s", outside_faults = true }'], *self.SYNC, "-v", seconds=4)
-        self.assertRegex(text, r"\[expect\] \? \d of 6")
+        self.assertRegex(text, r"\[expect\] undecided in \d of 6")
         self.assertNotIn("every: did not meet", text)
 
     def test_annual_downtime_estimate_requires_a_fault_that_causes_a_failover(self):

@@ -88,7 +88,7 @@ class FailureExplanations(test_util.InScratch):
         self.assertRegex(self.told("scenarios/mutants/raft_commits_unmatched.toml"),
                          r"(?s)learns from n\d that the commit index is \d+.*only up to entry.*applies entry")
         self.assertRegex(self.told("scenarios/mutants/raft_cut_stays_durable.toml"),
-                         r"(?s)as durable.*acknowledges entry.*ever stored durably")
+                         r"(?s)as durable.*appends entry.*ever stored durably")
 
     def test_stale_storage_engine_read_shows_the_key_and_both_versions(self):
         self.assertRegex(self.told("scenarios/mutants/lsm_newest_sinks.toml"),

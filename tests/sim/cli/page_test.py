@@ -218,15 +218,13 @@ faults.timeline = [{ at = "2s", do = "power-loss", node = "all", keep = "0%", fo
         data = data_of(page)
         steps = [step["text"][:3] for step in data["stories"][0]["steps"]]
         self.assertEqual(steps[:2], ["T1:", "T2:"])
-        self.assertRegex(page, "In this run, a write then takes [1-9]")
+        self.assertRegex(page, "In this run, a write takes [1-9]")
         self.assertNotIn("undecided", [c["result"] for c in data["checks"]])
         page = page_of_text(
             RAFT + "workload.mix = { get = 0, put = 0, transfer = 5, scan = 1 }")
-        made, checked = (
-            int(re.search(words, page).group(1).replace(",", "")) for words in (
-                r"issued (\S+) operations in 4 s", r"All (\S+) operations were checked"))
-        self.assertGreater(checked, made)  # the check after the run makes some
-        self.assertEqual(data_of(page)["ops"]["n"], checked)
+        made = int(re.search(r"issued (\S+) operations in 4 s", page)[1].replace(",", ""))
+        self.assertIn("All operations were checked.", page)
+        self.assertGreater(data_of(page)["ops"]["n"], made)  # the check after the run makes some
 
     def test_scans_and_transactions_involved_in_a_failure_are_highlighted(self):
         for mutant, count in (("query_rows_unsorted", 1), ("query_page_reads_now", 1),

@@ -203,7 +203,7 @@ class Explain(Cli):
     def test_halted_node_is_reported_with_the_reason(self):
         for name, words in (
                 ("lsm_removes_too_early", ["n1: 3 of 3 tables are missing"]),
-                ("btree_head_before_pages", ["page 6 of the B-tree file"])):
+                ("btree_head_before_pages", ["page 8 of the B-tree file"])):
             done = self.explain(f"scenarios/mutants/{name}.toml")
             self.assertEqual(done.returncode, 0, done.stderr)
             for text in words:
@@ -293,7 +293,7 @@ class Shrink(Cli):
         self.assertEqual(fixed.returncode, 1, fixed.stdout)
         with open(small, encoding="utf-8") as file:
             text = file.read()
-        for words in ("# Not needed:", "other seeds", "script = [",
+        for words in ("# This smaller scenario omits:", "other seeds", "script = [",
                       "[expect]\nviolation"):
             self.assertIn(words, text)
         self.assertLess(len(text), 4000)

@@ -3,6 +3,7 @@
 Usage: verify_test.py PATH_OF_WRINGER SOURCE_DIR
 """
 import json
+import os
 import sys
 import unittest
 
@@ -39,7 +40,9 @@ class Verify(keep_test.Project):
         return json.loads(done.stdout)
 
     def test_harmless_edit_still_fails_and_the_fix_passes(self):
-        name = self.find(ASYNC, command="fuzz")
+        self.write("s.toml", ASYNC)
+        self.call(1, "fuzz", "s.toml", "--seeds", "1..4", "--reruns", "40")  # shrinks it to the faults that matter
+        name, = os.listdir(self.latest("findings"))
         self.edit("s.toml", "closed 20ms", "closed 21ms")
         self.assertEqual(self.verify(1, name)["answer"], "still-fails")
         self.edit("s.toml", '"async"', '"sync"')

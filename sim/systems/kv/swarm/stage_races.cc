@@ -135,10 +135,10 @@ void StageRestartUnderLease(std::uint64_t seed, Scenario* s) {
 void StageAbandonedTransactions(std::uint64_t seed, Scenario* s) {
   Draw draw = DrawForStagedFaults(seed);
   // A leader waits about a second, and then asks the other groups for their
-  // votes. All attempts of these requests must time out.
+  // votes. These requests must use up their whole deadline, with room to spare.
   constexpr Nanos kAttemptsOfNodes = 20;
   const Nanos length =
-      kAttemptsOfNodes * (s->workload.timeout + s->workload.backoff.high) +
+      2 * kAttemptsOfNodes * (s->workload.timeout + s->workload.backoff.high) +
       draw.Between(1500, 3000) * kMillisecond;
   FaultSpec gone = DrawClientOutage(&draw, length);
   gone.trigger.at = draw.Between(1000, 2000) * kMillisecond;

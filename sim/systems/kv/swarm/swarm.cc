@@ -7,8 +7,8 @@
 #include "engine/base/check.h"
 #include "sim/systems/kv/design/design.h"
 #include "sim/systems/kv/scenario/kv_spec.h"
-#include "sim/systems/kv/swarm/draws.h"
 #include "sim/systems/kv/scenario/synced_store.h"
+#include "sim/systems/kv/swarm/draws.h"
 
 namespace wringer::sim {
 namespace {

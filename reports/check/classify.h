@@ -2,8 +2,8 @@
 // the newer write was lost (after or without an acknowledgement), the replica
 // that answered was lagging, or there were two leaders. It also returns the
 // evidence from the history.
-#ifndef WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
-#define WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
+#ifndef WR_REPORTS_CHECK_CLASSIFY_H_
+#define WR_REPORTS_CHECK_CLASSIFY_H_
 
 #include <optional>
 #include <string>
@@ -55,4 +55,4 @@ bool IsWeakRead(const Operation& op);
 
 }  // namespace wringer::reports
 
-#endif  // WR_REPORTS_CHECK_FACTS_CLASSIFY_H_
+#endif  // WR_REPORTS_CHECK_CLASSIFY_H_

@@ -1,4 +1,4 @@
-#include "reports/check/facts/classify.h"
+#include "reports/check/classify.h"
 
 #include <algorithm>
 #include <map>
